@@ -14,7 +14,9 @@ use super::settings::Settings;
 use super::transaction::Transaction;
 use super::value::Value;
 use super::{plan, sql};
-use crate::wire::{Column, Format, Message, Reply, Report, Request, Status, Target};
+use crate::wire::{
+    Column, Format, Message, Reply, Report, Request, Status, Target, frontend, sqlstate,
+};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::vec::IntoIter;
@@ -22,6 +24,8 @@ use tokio::io::AsyncWrite;
 
 /// How many prepared statements a session may have. The same limit applies to portals.
 const MAX_NAMED: usize = 1000;
+/// The row limit with which `Execute` asks for all rows.
+const NO_LIMIT: u32 = 0;
 
 pub struct Session {
     pub(super) info: SessionInfo,
@@ -40,8 +44,15 @@ pub(super) struct Portal {
     parameters: Vec<Value>,
     /// The formats of the result's columns.
     formats: Vec<Format>,
-    /// Once the statement has run: the rows that haven't been sent yet, and its command tag.
-    progress: Option<(IntoIter<Row>, Option<String>)>,
+    /// `None` until the statement has run.
+    progress: Option<Progress>,
+}
+
+/// The part of a statement's result that we haven't sent yet.
+struct Progress {
+    rows: IntoIter<Row>,
+    /// See [`StatementResult::tag`].
+    tag: Option<String>,
 }
 
 impl Session {
@@ -65,20 +76,23 @@ impl Session {
         let request = match Request::read(message) {
             Ok(Some(request)) => request,
             // Ignore the remaining messages of a failed COPY.
-            Ok(None) if matches!(message.kind(), b'd' | b'c' | b'f') => return true,
+            Ok(None) if frontend::is_copy(message.kind()) => return true,
             Ok(None) => {
                 let message = format!(
                     "there is no message of type {:?}",
                     char::from(message.kind())
                 );
-                out.put(&Reply::ErrorResponse(Report::fatal("08P01", message)));
+                out.put(&Reply::ErrorResponse(Report::fatal(
+                    sqlstate::PROTOCOL_VIOLATION,
+                    message,
+                )));
                 return false;
             }
             Err(err) => {
                 self.fail(Report::from(&err), out).await;
                 // After `Query` and `Sync`, the client is waiting for `ReadyForQuery`.
                 match message.kind() {
-                    b'Q' | b'S' => self.send_ready(out).await,
+                    frontend::QUERY | frontend::SYNC => self.send_ready(out).await,
                     _ => self.skipping = true,
                 }
                 return true;
@@ -157,7 +171,7 @@ impl Session {
                 out.put(&row_description(&plan.columns, &[]));
             }
             let mut rows = result.rows.into_iter();
-            let count = send_rows(&plan.columns, &[], &mut rows, 0, out).await;
+            let count = send_rows(&plan.columns, &[], &mut rows, NO_LIMIT, out).await;
             out.put(&Reply::CommandComplete(&command_tag(
                 result.tag.as_deref(),
                 count,
@@ -221,17 +235,23 @@ impl Session {
     fn parse(&mut self, name: &str, sql: &str, types: &[u32]) -> Result<(), Report> {
         if !name.is_empty() && self.statements.contains_key(name) {
             let message = format!("prepared statement \"{name}\" already exists");
-            return Err(Report::error("42P05", message));
+            return Err(Report::error(
+                sqlstate::DUPLICATE_PREPARED_STATEMENT,
+                message,
+            ));
         }
         if self.statements.len() >= MAX_NAMED && !self.statements.contains_key(name) {
             let message = format!("a session can have {MAX_NAMED} prepared statements");
-            return Err(Report::error("53400", message).hint("Close some of them."));
+            return Err(
+                Report::error(sqlstate::CONFIGURATION_LIMIT_EXCEEDED, message)
+                    .hint("Close some of them."),
+            );
         }
 
         let mut statements = sql::parse(sql)?.into_iter();
         if statements.len() > 1 {
             return Err(Report::error(
-                "42601",
+                sqlstate::SYNTAX_ERROR,
                 "cannot insert multiple commands into a prepared statement",
             ));
         }
@@ -250,7 +270,7 @@ impl Session {
     fn statement(&self, name: &str) -> Result<Option<Rc<Plan>>, Report> {
         self.statements.get(name).cloned().ok_or_else(|| {
             let message = format!("prepared statement \"{name}\" does not exist");
-            Report::error("26000", message)
+            Report::error(sqlstate::INVALID_SQL_STATEMENT_NAME, message)
         })
     }
 
@@ -270,7 +290,7 @@ impl Session {
                 values.len(),
                 types.len()
             );
-            return Err(Report::error("08P01", message));
+            return Err(Report::error(sqlstate::PROTOCOL_VIOLATION, message));
         }
 
         let mut parameters = Vec::new();
@@ -291,11 +311,14 @@ impl Session {
     fn add_portal(&mut self, name: &str, portal: Portal) -> Result<(), Report> {
         if !name.is_empty() && self.portals.contains_key(name) {
             let message = format!("cursor \"{name}\" already exists");
-            return Err(Report::error("42P03", message));
+            return Err(Report::error(sqlstate::DUPLICATE_CURSOR, message));
         }
         if self.portals.len() >= MAX_NAMED {
             let message = format!("a session can have {MAX_NAMED} portals");
-            return Err(Report::error("53400", message).hint("Close some of them."));
+            return Err(
+                Report::error(sqlstate::CONFIGURATION_LIMIT_EXCEEDED, message)
+                    .hint("Close some of them."),
+            );
         }
 
         self.portals.insert(name.into(), portal);
@@ -318,12 +341,15 @@ impl Session {
             return Ok(());
         };
 
-        let (mut rows, tag) = match portal.progress.take() {
+        let Progress { mut rows, tag } = match portal.progress.take() {
             Some(progress) => progress,
             None => {
                 let result = self.run(&plan, &portal.parameters).await?;
                 self.send_notice(&result, out);
-                (result.rows.into_iter(), result.tag)
+                Progress {
+                    rows: result.rows.into_iter(),
+                    tag: result.tag,
+                }
             }
         };
 
@@ -334,13 +360,13 @@ impl Session {
             out.put(&Reply::CommandComplete(&command_tag(tag.as_deref(), count)));
         }
 
-        portal.progress = Some((rows, tag));
+        portal.progress = Some(Progress { rows, tag });
         self.portals.insert(name.into(), portal);
         Ok(())
     }
 }
 
-/// Sends up to `limit` rows, or all of them if `limit` is 0. Returns how many it sent.
+/// Sends up to `limit` rows, which may be [`NO_LIMIT`]. Returns how many it sent.
 async fn send_rows(
     columns: &[plan::Column],
     formats: &[Format],
@@ -348,7 +374,7 @@ async fn send_rows(
     limit: u32,
     out: &mut Output<impl AsyncWrite + Unpin>,
 ) -> usize {
-    let limit = if limit == 0 {
+    let limit = if limit == NO_LIMIT {
         usize::MAX
     } else {
         limit as usize
@@ -393,5 +419,8 @@ fn row_description<'p>(columns: &'p [plan::Column], formats: &[Format]) -> Reply
 }
 
 fn no_portal(name: &str) -> Report {
-    Report::error("34000", format!("portal \"{name}\" does not exist"))
+    Report::error(
+        sqlstate::INVALID_CURSOR_NAME,
+        format!("portal \"{name}\" does not exist"),
+    )
 }
