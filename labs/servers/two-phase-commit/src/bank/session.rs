@@ -332,8 +332,7 @@ impl Session {
         limit: u32,
         out: &mut Output<impl AsyncWrite + Unpin>,
     ) -> Result<(), Report> {
-        // Take the portal out of the map while it runs, because its statement may end the
-        // transaction, and with it all portals.
+        // Take the portal out of the map while it runs, because `run` borrows the whole session.
         let mut portal = self.portals.remove(name).ok_or_else(|| no_portal(name))?;
         let Some(plan) = portal.plan.clone() else {
             out.put(&Reply::EmptyQueryResponse);
