@@ -119,9 +119,9 @@ pub trait Checker<N: Node>: Clone + Eq + Hash + 'static {
         Ok(())
     }
 
-    /// Checks a run that a [search](crate::judge::Search) cut short while faults were still
-    /// happening. If your checker works in `at_end`, use this to report whatever no later event
-    /// could fix.
+    /// Checks an unfinished run, for example during a [search](crate::judge::Search). The run may
+    /// continue afterward. If your checker works in `at_end`, use this to report whatever no later
+    /// event could fix.
     fn so_far(&mut self, _step: &Step<'_, N>) -> Result<(), Violation> {
         Ok(())
     }
@@ -192,7 +192,7 @@ pub enum Event<'a, N: Node> {
     Clock,
     /// The network changed (a link was cut or healed).
     Network,
-    /// The run is over, or was cut short for [`Checker::so_far`].
+    /// The run is over, or [`Checker::so_far`] is checking it partway.
     End,
 }
 
@@ -213,7 +213,8 @@ pub trait Look<N: Node> {
     /// Returns a node's current view, or `None` if it's down or in the middle of a step.
     fn view(&self, addr: Addr) -> Option<&N::View>;
 
-    /// Converts a past or future reading of a running node's clock to true time.
+    /// Converts a reading of a running node's clock to true time, assuming its current rate and
+    /// boot.
     fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime;
 
     /// Reads a node's clock.
@@ -304,7 +305,8 @@ impl<'a, N: Node> Step<'a, N> {
         self.look.addrs()
     }
 
-    /// Returns the true time at which the clock of `addr` reads `local`.
+    /// Returns the true time at which the clock of `addr` reads `local`, assuming that its rate
+    /// doesn't change and the node doesn't restart.
     pub fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime {
         self.look.true_time(addr, local)
     }

@@ -60,8 +60,9 @@ pub struct Test {
     costs: Vec<Cost>,
     /// The length of the trace of a failed random run.
     events: Option<usize>,
-    /// The number of faults in the trace that a replay has saved so far. The replay tries its seed
-    /// in every part of the test, and of the runs that pass, it shows the one with the most faults.
+    /// The number of faults in the trace that a replay has saved so far. The replay may try its
+    /// seed in several parts of the test, and of the runs that pass, it shows the one with the most
+    /// faults.
     replayed_faults: Option<usize>,
     /// In a replay, the costs and the first run of each [`Test::judge`]. We show one of these runs
     /// if a cost exceeds its budget.

@@ -103,6 +103,7 @@ kinds! {
     /// The network loses a message.
     Drop = 1 "drop",
     /// The network delivers a message twice.
+    /// Searches and stories also copy messages with [`FaultKind::Echo`].
     Duplicate = 2 "dup",
     /// A message arrives late, so that others can overtake it.
     Late = 3 "late",

@@ -98,6 +98,9 @@
 // Architecture invariant: checkers see a node's `View`, inputs and outputs, but not its fields.
 // Those only appear in a detailed trace.
 //
+// Most tests are in `tests/proofs/sim` (the package `sim-proofs`). `example::Server` never sends a
+// message, so a unit test of the network needs its own node.
+//
 // Generic code is recompiled for each lab while a learner waits. A function that only needs the
 // node's type for a label or a run therefore leaves the rest of its work to a non-generic function,
 // and generic code avoids B-trees and the standard library's sorts.

@@ -401,7 +401,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         id
     }
 
-    /// Runs the final checks for a run that's cut short.
+    /// Has the checkers look at a run that isn't finished.
     fn check_so_far(&mut self) {
         self.ensure_idle();
         if self.failed() {

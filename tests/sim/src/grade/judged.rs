@@ -17,8 +17,8 @@ impl Test {
     /// Makes `runs` random runs and returns their costs.
     ///
     /// The scenarios take turns, whatever the seed key is, and each runs at least once. A failure
-    /// is shrunk, and reported as described in [`crate::judge`]. A replay only specifies a seed, so
-    /// it tries that seed in each call that the test makes.
+    /// is shrunk, and reported as described in [`crate::judge`]. Unless a replay selects one part
+    /// of the test, it tries its seed in each call that could have produced its faults.
     ///
     /// # Panics
     ///
@@ -77,9 +77,10 @@ impl Test {
 
     /// Like [`Test::judge`], but `search` directs the runs.
     ///
-    /// It keeps starting runs until `handlers` handlers have been called, counting those in copies
-    /// of a run. A design that sends many messages therefore gets fewer runs rather than more time,
-    /// and the result is the same on every machine. A million handlers take a few seconds.
+    /// It keeps starting runs until about `handlers` handlers have been called, counting those in
+    /// copies of a run. A design that sends many messages therefore gets fewer runs rather than
+    /// more time, and the result is the same on every machine. A million handlers take a few
+    /// seconds.
     ///
     /// The scenarios need several clients that [retry](Scenario::retrying), because a client that's
     /// waiting for an isolated node can't send another request.
@@ -168,7 +169,7 @@ impl Test {
     /// `name` includes the unit, as in `messages per operation`. If it ends with ` ms`, the replay
     /// follows a slow operation. `designs` are other figures to compare with. If it's empty,
     /// `cargo lab` shows the ones that `cargo lab check --write` measured for the reference
-    /// solution and its correct variants.
+    /// solution and our other correct designs.
     ///
     /// The budget isn't checked in a replay of a single seed. It isn't checked under a secret seed
     /// key either, where a cost near the budget would pass or fail by luck. `cargo lab` reruns such

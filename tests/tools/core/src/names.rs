@@ -1,8 +1,8 @@
 //! Works out which lab or stage a user means by a word such as `Raft`, `labs/lock/`, `2pc`,
 //! `vouchers` or `1.2`.
 //!
-//! Only command lines are this lenient. All other code, and every file, uses the exact names that
-//! [`Workbook::lab`] accepts. We suggest a correction for a typo but never apply it, because
+//! Only command lines and the course file are this lenient. Everything else uses the exact names
+//! that [`Workbook::lab`] accepts. We suggest a correction for a typo but never apply it, because
 //! commands such as `reset` change files.
 
 use crate::hunt;

@@ -69,7 +69,8 @@ pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<
     Ok(replace_part(&text, WARM_UP_HEADING, &warm_up).unwrap_or(text))
 }
 
-/// Returns the entry for one of a lab's extra pages, whose title is the page's first heading.
+/// Returns the entry for one of a lab's extra pages, whose title is the page's first top-level
+/// heading.
 fn page_entry(
     lab: &str,
     file: &str,
@@ -96,8 +97,8 @@ pub fn stages_in_order<'l>(labs: &[Lab], lab: &'l Lab) -> Vec<&'l Stage> {
     stages
 }
 
-/// Replaces the text between `heading` and the next heading. Returns `None` if `heading` is
-/// missing.
+/// Replaces the text between `heading` and the next top-level heading. Returns `None` if `heading`
+/// is missing.
 fn replace_part(text: &str, heading: &str, lines: &[String]) -> Option<String> {
     let (before, rest) = text.split_once(heading)?;
     let after = rest.find("\n# ").map_or("", |offset| &rest[offset..]);
