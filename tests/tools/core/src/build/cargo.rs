@@ -213,7 +213,8 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
 
     // Cargo's summary belongs below the compiler's output.
     stderr.print_deferred(quiet);
-    if status.code() == Some(launcher::NOT_STARTED.into()) && messages.is_empty() {
+    let cancelled = cancel.load(Ordering::Relaxed);
+    if failed_to_start(status.code(), &messages, cancelled) {
         let stderr = stderr.text.trim();
         return Err(Error::Environment(format!(
             "{stderr}. Install Rust from https://rustup.rs, or run `cargo lab doctor`"
@@ -228,8 +229,26 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
         programs,
         output: messages.output.clone() + &stderr.text,
         errors: messages.errors,
-        cancelled: cancel.load(Ordering::Relaxed),
+        cancelled,
         exit_status: status.to_string(),
         ..Built::default()
     })
+}
+
+/// Returns true if the guard couldn't start cargo. Its exit `code` isn't enough to tell, because it
+/// uses the same one after it stops a canceled build.
+fn failed_to_start(code: Option<i32>, messages: &Messages, cancelled: bool) -> bool {
+    code == Some(launcher::NOT_STARTED.into()) && messages.is_empty() && !cancelled
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_canceled_build_is_not_mistaken_for_a_missing_cargo() {
+        let code = Some(launcher::NOT_STARTED.into());
+        assert!(failed_to_start(code, &Messages::default(), false));
+        assert!(!failed_to_start(code, &Messages::default(), true));
+    }
 }
