@@ -35,6 +35,21 @@ impl Built {
         }
     }
 
+    /// Lists the executable of `target` under each of `names` instead, if it was built.
+    pub(crate) fn share_program(&mut self, target: &str, names: impl IntoIterator<Item = String>) {
+        let Some(program) = self.programs.remove(target) else {
+            return;
+        };
+        let pinned = self.pinned.remove(target);
+
+        for name in names {
+            if let Some(pinned) = &pinned {
+                self.pinned.insert(name.clone(), Arc::clone(pinned));
+            }
+            self.programs.insert(name, program.clone());
+        }
+    }
+
     /// Explains why `target` wasn't built. We prefer the error of its independent stage, then the
     /// first error in its own file, and then the first error overall.
     pub fn error_for(&self, target: &str) -> String {
@@ -118,6 +133,32 @@ impl Built {
         Built {
             errors: vec![CompileError::from_runner(reason)],
             ..Built::default()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::exec::temporary::PrivateDir;
+    use std::fs;
+
+    #[test]
+    fn a_shared_program_survives_the_next_build() {
+        let dir = PrivateDir::new().unwrap();
+        let path = dir.join("stages");
+        fs::write(&path, "old").unwrap();
+        let mut built = Built {
+            programs: [("stages".into(), path.clone())].into(),
+            pinned: [("stages".into(), Arc::new(PinnedProgram::new(&path)))].into(),
+            ..Built::default()
+        };
+        built.share_program("stages", ["s1", "s2"].map(String::from));
+
+        fs::remove_file(&path).unwrap();
+        fs::write(&path, "new").unwrap();
+        for stage in ["s1", "s2"] {
+            assert_eq!(fs::read(built.program(stage).unwrap()).unwrap(), b"old");
         }
     }
 }

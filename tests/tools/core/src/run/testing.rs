@@ -70,10 +70,7 @@ pub fn build_together(
     cancel: &AtomicBool,
 ) -> Result<Built, Error> {
     let mut built = cargo::build_tests(package, &[target.to_string()], cancel)?;
-    if let Some(program) = built.programs.remove(target) {
-        let per_stage = stages.iter().map(|stage| (stage.target(), program.clone()));
-        built.programs.extend(per_stage);
-    }
+    built.share_program(target, stages.iter().map(|stage| stage.target()));
     Ok(built)
 }
 
