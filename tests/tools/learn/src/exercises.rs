@@ -39,7 +39,10 @@ pub fn disable_prompts_unless_interactive(command: &mut Command) {
 #[cfg(unix)]
 pub fn hand_over(mut command: Command) -> Result<u8, Error> {
     let error = std::os::unix::process::CommandExt::exec(&mut command);
-    Err(cannot_start_cargo(error))
+    Err(Error::Environment(format!(
+        "cannot start {} ({error}): run `cargo lab doctor`",
+        command.get_program().display()
+    )))
 }
 
 #[cfg(not(unix))]
@@ -60,4 +63,21 @@ pub fn needs_unix() -> Error {
          On Windows, use WSL 2. You don't need it for any graded test"
             .into(),
     )
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failed_hand_over_names_the_program() {
+        // The NUL makes `exec` fail before it resets this process's signal handling.
+        let mut command = Command::new("/missing/cluster");
+        command.arg("\0");
+        let message = hand_over(command).unwrap_err().to_string();
+        assert!(
+            message.contains("cannot start /missing/cluster"),
+            "{message}"
+        );
+    }
 }
