@@ -352,3 +352,15 @@ fn changes_since_the_release_are_listed_without_git() {
     }
     assert_eq!(report["changed"], serde_json::json!(wanted));
 }
+
+#[test]
+fn keep_without_a_seed_prints_a_note() {
+    let copy = flawed("keep_without_seed");
+    let note = "note: --keep only selects faults";
+    for command in ["test", "replay"] {
+        let line = format!("{command} toy the_order_does_not_matter --keep drop:0>1#12");
+        copy.lab(&line).ends_with(1).has(note);
+        let seeded = copy.lab(&format!("{line} --seed 12"));
+        assert!(!seeded.err.contains(note), "{}", seeded.err);
+    }
+}

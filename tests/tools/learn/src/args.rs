@@ -74,6 +74,14 @@ impl RunOptions {
         }
     }
 
+    /// Prints a note if there's a `--keep` without a `--seed`. Only call this for graded tests,
+    /// because a test from `replay --save` has its own seed, which `--keep` applies to.
+    pub fn note_unused_keep(&self) {
+        if self.keep.is_some() && self.seed.is_none() {
+            lab::notes::say("--keep only selects faults if you also pass the run's --seed");
+        }
+    }
+
     /// Returns the settings for running `test`, or all tests if it's `None`.
     pub fn settings(&self, test: Option<String>) -> Settings {
         // Tests run in another directory.

@@ -102,6 +102,7 @@ fn replay_graded_test(
         return Ok(result);
     }
 
+    args.run.note_unused_keep();
     let (lab, stage, settings) = select_run(workbook, args)?;
     let name = match &settings.filter {
         Filter::Named(name) => name.clone(),

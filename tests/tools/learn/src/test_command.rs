@@ -26,6 +26,7 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     }
 
     let selection = select(workbook, &args.words)?;
+    args.run.note_unused_keep();
     let settings = args.run.settings(selection.test.clone());
     let tick = |elapsed: u64| {
         if settings.seeds.is_some() && elapsed.is_multiple_of(REMINDER_INTERVAL_SECS) {
