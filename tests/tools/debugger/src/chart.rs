@@ -132,8 +132,14 @@ fn millis(event: &Event) -> u64 {
 fn calls_in_flight(run: &Run, periods: Periods) -> Series {
     let mut open = HashSet::new();
     let mut peaks = vec![0; periods.count];
+    let mut previous = 0;
     for (event, period) in periods.events(run) {
-        peaks[period] = peaks[period].max(open.len() as u64);
+        // These calls have been open since the previous event, which may be several periods ago.
+        for peak in &mut peaks[previous.min(period)..=period] {
+            *peak = (*peak).max(open.len() as u64);
+        }
+        previous = period;
+
         let node = event.node();
         match event.kind() {
             Kind::Op => {

@@ -153,3 +153,15 @@ fn explains_how_a_duplicate_got_past_a_cut_link() {
         assert!(delivery.contains(expected), "{delivery}");
     }
 }
+
+#[test]
+fn a_call_stays_in_flight_through_periods_without_events() {
+    let events = json!([
+        {"k": "op", "t": 0, "n": 1, "id": 0, "m": "buy"},
+        {"k": "ret", "t": 3000, "n": 1, "id": 0, "m": "Ok"},
+        {"k": "op", "t": 5000, "n": 1, "id": 1, "m": "buy"},
+        {"k": "ret", "t": 5500, "n": 1, "id": 1, "m": "Ok"},
+    ]);
+    let run = Run::new(TraceFile::from_json(&file(json!([]), events).to_string()).unwrap());
+    assert_eq!(crate::Chart::new(&run).series[0].values, [1, 1, 1, 1, 0, 1]);
+}
