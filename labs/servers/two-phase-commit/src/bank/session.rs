@@ -313,7 +313,7 @@ impl Session {
             let message = format!("cursor \"{name}\" already exists");
             return Err(Report::error(sqlstate::DUPLICATE_CURSOR, message));
         }
-        if self.portals.len() >= MAX_NAMED {
+        if self.portals.len() >= MAX_NAMED && !self.portals.contains_key(name) {
             let message = format!("a session can have {MAX_NAMED} portals");
             return Err(
                 Report::error(sqlstate::CONFIGURATION_LIMIT_EXCEEDED, message)

@@ -393,3 +393,39 @@ fn a_setting_can_be_spelled_in_several_ways() {
         }
     });
 }
+
+/// Binds `select 1` to `portal`, and returns the server's responses.
+async fn open_portal(client: &mut Client<DuplexStream>, portal: &str) -> String {
+    let parse = Request::Parse {
+        name: "",
+        sql: "select 1",
+        types: vec![],
+    };
+    let bind = Request::Bind {
+        portal,
+        statement: "",
+        formats: vec![],
+        values: vec![],
+        results: vec![],
+    };
+    client.send(&[parse, bind, Request::Sync]).await;
+    client.answers().await
+}
+
+const PORTAL_OPENED: &str = "ParseComplete | BindComplete | in transaction";
+
+#[test]
+fn the_unnamed_portal_can_be_replaced_at_the_limit() {
+    paused(async {
+        let mut client = connect(&server()).await;
+        client.ask("begin").await;
+        for number in 1..1000 {
+            open_portal(&mut client, &format!("p{number}")).await;
+        }
+
+        assert_eq!(open_portal(&mut client, "").await, PORTAL_OPENED);
+        assert_eq!(open_portal(&mut client, "").await, PORTAL_OPENED);
+        let rejected = open_portal(&mut client, "extra").await;
+        assert_eq!(rejected, "ParseComplete | ERROR 53400 | failed");
+    });
+}
