@@ -169,6 +169,7 @@ impl Session {
         // Go by the tag, because committing a failed transaction rolls it back.
         if matches!(tag, "COMMIT" | "PREPARE TRANSACTION" | "ROLLBACK") {
             self.settings.end_transaction(tag != "ROLLBACK");
+            self.portals.clear();
         }
         Ok((tag, notice).into())
     }

@@ -429,3 +429,17 @@ fn the_unnamed_portal_can_be_replaced_at_the_limit() {
         assert_eq!(rejected, "ParseComplete | ERROR 53400 | failed");
     });
 }
+
+#[test]
+fn a_portal_does_not_survive_into_the_next_transaction() {
+    paused(async {
+        for end in ["commit", "rollback", "prepare transaction 't'"] {
+            let mut client = connect(&server()).await;
+            client.ask("begin").await;
+            assert_eq!(open_portal(&mut client, "p").await, PORTAL_OPENED);
+
+            client.ask(&format!("{end}; begin")).await;
+            assert_eq!(open_portal(&mut client, "p").await, PORTAL_OPENED, "{end}");
+        }
+    });
+}
