@@ -127,8 +127,8 @@ fn millis(event: &Event) -> u64 {
     event.time() / 1000
 }
 
-/// Returns the peak number of open calls in each period, sampled just before each event. A call is
-/// open until its first response, or until its client gives up or its node crashes.
+/// Returns the peak number of open calls in each period. A call is open until its first response,
+/// or until its client gives up or its node crashes.
 fn calls_in_flight(run: &Run, periods: Periods) -> Series {
     let mut open = HashSet::new();
     let mut peaks = vec![0; periods.count];
