@@ -70,7 +70,10 @@ fn only_a_release_has_a_list_of_its_files() {
 
 #[test]
 fn the_workflow_recognizes_a_learner_by_a_message_that_the_check_prints() {
-    for path in [".github/workflows/jobs.yml", "tests/tools/check/src/lib.rs"] {
+    for path in [
+        ".github/workflows/jobs.yml",
+        "tests/tools/check/src/lab_files.rs",
+    ] {
         let text = fs::read_to_string(real_root().join(path)).unwrap();
         assert!(text.contains("expected in a learner's copy"), "{path}");
     }
