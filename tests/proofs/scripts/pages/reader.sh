@@ -104,4 +104,6 @@ runner() {
   # These handouts release no hunts.
   [[ ${2-} != same-invoice || ! -e $WORKBOOK/solutions/README.md ]] || refusal="\`same-invoice\`"
   judge "$refusal" "$RUNNER" "$@"
+  # The later pages grade with this machine's Rust, whichever version this page has recorded.
+  [[ $* != "course rust "* ]] || judge "" "$RUNNER" course rust "$(system rustc --version | system cut -d ' ' -f 2)"
 }
