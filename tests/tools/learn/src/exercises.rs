@@ -39,10 +39,7 @@ pub fn disable_prompts_unless_interactive(command: &mut Command) {
 #[cfg(unix)]
 pub fn hand_over(mut command: Command) -> Result<u8, Error> {
     let error = std::os::unix::process::CommandExt::exec(&mut command);
-    Err(Error::Environment(format!(
-        "cannot start {} ({error}): run `cargo lab doctor`",
-        command.get_program().display()
-    )))
+    Err(cannot_start(command.get_program().display(), error))
 }
 
 #[cfg(not(unix))]
@@ -51,8 +48,12 @@ pub fn hand_over(_: Command) -> Result<u8, Error> {
 }
 
 pub fn cannot_start_cargo(error: std::io::Error) -> Error {
+    cannot_start("cargo", error)
+}
+
+fn cannot_start(program: impl std::fmt::Display, error: std::io::Error) -> Error {
     Error::Environment(format!(
-        "cannot start cargo ({error}): run `cargo lab doctor`"
+        "cannot start {program} ({error}): run `cargo lab doctor`"
     ))
 }
 
