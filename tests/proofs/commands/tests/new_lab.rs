@@ -43,6 +43,7 @@ fn a_name_that_cannot_work_is_refused() {
         ("toy", "already exists"),
         ("assets", "already exists"),
         ("links", "uses the name"),
+        ("short", "uses the name"),
         ("target", "uses the name"),
         ("../up", "isn't a valid lab name"),
         ("Gossip", "isn't a valid lab name"),

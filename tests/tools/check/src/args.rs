@@ -1,6 +1,7 @@
 //! Parses the command line of `cargo lab check`. Its help text is in `lab::commands`.
 
 use lab::command_line::CommandLine;
+use lab::commands::CHECKS;
 use lab::error::Error;
 use std::path::PathBuf;
 
@@ -64,7 +65,8 @@ impl Check {
         // Only read an option where it applies, because `CommandLine` warns about unread ones.
         let write = || line.flag("write");
         let seeds = || line.number("seeds");
-        let check = match line.word(0).as_deref() {
+        let subcommand = line.word(0).filter(|word| CHECKS.contains(&word.as_str()));
+        let check = match subcommand.as_deref() {
             Some("files") => Check::Files { write: write() },
             Some("links") => Check::Links,
             Some("generated") => Check::Generated { write: write() },

@@ -4,6 +4,7 @@
 //! `{{library}}` filled in. The skeleton and the other generated files are then derived from them,
 //! as for any lab.
 
+use lab::commands::CHECKS;
 use lab::error::Error;
 use lab::{skeleton, style};
 use lab_core::workbook::generated::{self, contents, lock_file};
@@ -29,22 +30,6 @@ const FILES: [(&str, &str, &str); 10] = [
     ("labs", "tests/mine.rs", template!("mine.rs")),
     ("book/src", "README.md", template!("README.md")),
     ("book/src", "1-replica.md", template!("1-replica.md")),
-];
-
-/// Names that a lab can't have, because `cargo lab check NAME` would run the check with that name.
-const CHECKS: [&str; 12] = [
-    "files",
-    "foreign",
-    "further",
-    "generated",
-    "hunts",
-    "links",
-    "mutants",
-    "release",
-    "short",
-    "stages",
-    "tasks",
-    "variants",
 ];
 
 pub fn command(workbook: &Workbook, name: &str) -> Result<(), Error> {
@@ -134,20 +119,4 @@ fn write(workbook: &Workbook, name: &str) -> Result<(), Error> {
     }
     lock_file::write(&workbook, name)?;
     generated::write(root, &contents)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::CHECKS;
-
-    /// Reads the parser's source, because this crate doesn't depend on `check`.
-    #[test]
-    fn every_subcommand_of_check_is_reserved() {
-        let mut subcommands: Vec<&str> = include_str!("../../check/src/args.rs")
-            .lines()
-            .filter_map(|line| line.trim().strip_prefix("Some(\"")?.split('"').next())
-            .collect();
-        subcommands.sort_unstable();
-        assert_eq!(subcommands, CHECKS);
-    }
 }

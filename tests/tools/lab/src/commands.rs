@@ -76,6 +76,23 @@ const TASK: OptionHelp = (
 );
 const STAGES: OptionHelp = ("stages", "only these stages");
 
+/// The subcommands of `cargo lab check`. Any other word names a lab, so a lab can't have one of
+/// these names.
+pub const CHECKS: [&str; 12] = [
+    "files",
+    "foreign",
+    "further",
+    "generated",
+    "hunts",
+    "links",
+    "mutants",
+    "release",
+    "short",
+    "stages",
+    "tasks",
+    "variants",
+];
+
 const CHECK_DETAILS: &str = "\
 To run a single check:
   check files                     everything that doesn't need a compiler: skeletons, diffs, \
