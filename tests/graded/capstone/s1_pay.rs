@@ -42,8 +42,8 @@ pub fn a_repeated_order_is_charged_once() {
     });
 }
 
-/// Retries a few orders after more orders than an in-memory table would keep. Uses IDs of the
-/// maximum length, and IDs that only differ in case.
+/// Sends three orders, and retries them after 300 others, which would push them out of a small
+/// in-memory table. Uses IDs of the maximum length, and IDs that only differ in case.
 fn repeat_after_many_orders(run: &mut Run) {
     let first = [pay("bob-a", 70_000), pay("bob-A", 25), pay("pat-1", 25)];
     let answers = first.each_ref().map(|order| expect_final(run, shop(1), order));
@@ -165,7 +165,7 @@ pub fn an_outage_of_the_ledger_is_no_failed_order() {
             }
         });
         // Pat's order is rejected, and the outage starts before the rejection is final. A shop may
-        // also reject the order after only checking the balance.
+        // reject it after only reading the balance, so there may be no ledger write to hit.
         theater().at_any_calls(t, &[Fault::LoseRequest], |run, trap| {
             let order = pay("pat-1", 25);
             ask_during_outage(run, &order, Service::Ledger, trap);

@@ -54,8 +54,8 @@ pub fn a_repeated_record_earns_one_point() {
     });
 }
 
-/// The ledger rejects a point for a second, because the account isn't open yet. The log has other
-/// records before and after that one.
+/// The newcomer's account for points only opens after a second, and until then the ledger rejects
+/// the point. The log has other records before and after the newcomer's.
 fn award_a_newcomer(run: &mut Run) {
     for order in ["dan-1", &format!("{NEWCOMER}-1"), "dan-2"] {
         publish_at_box_office(run, order);

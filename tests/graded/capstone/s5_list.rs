@@ -234,8 +234,8 @@ fn fill_before_a_sale(run: &mut Run, calls: Calls, trap: Trap) {
     run.run_for(LIST_AGE + ms(1));
 }
 
-/// Several requests arrive at that moment. The first of them reads the store slowly, so the others
-/// have to wait.
+/// Several requests arrive at the first moment when a list must show a sale. The first of them
+/// reads the store slowly, so the others may have to wait.
 fn list_at_the_edge(run: &mut Run, trap: Trap) {
     fill_before_a_sale(run, Calls::All, trap);
     run.arm(shop(2), Calls::To(Service::Store), Fault::Delay(ms(400)).into());

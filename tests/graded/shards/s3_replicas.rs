@@ -373,7 +373,8 @@ pub fn a_server_continues_from_a_snapshot() {
             count_up(run, A3, 14..=15);
         });
 
-        // The snapshot is taken later than it was due, and the servers then restart from it.
+        // Three entries commit together, so the snapshot covers more than 4 entries. The servers
+        // then restart from it.
         script(t, Some(4), |run| {
             count_up(run, A1, 1..=2);
             count_up_in_one_commit(run, 3..=5);

@@ -211,7 +211,8 @@ pub const LONG_OUTAGE: Duration = Duration::from_secs(17);
 /// The process pauses for so long that the request is dropped at its deadline.
 pub const PAST_THE_DEADLINE: Fault = Fault::PauseAfter(ms(3_200));
 
-/// Returns an ID of the maximum length, with padding between `start` and `end`.
+/// Returns an ID of the maximum length, with padding between `start` and `end`. Two such IDs with
+/// the same `start` only differ in their last few bytes.
 pub fn longest_id(start: &str, end: &str) -> String {
     format!("{start}-{end:_>0$}", MAX_ID_BYTES - start.len() - 1)
 }

@@ -21,8 +21,8 @@ pub fn judge_growth<N: Server>(t: &mut Test, load: Load) {
 }
 
 /// Repeats `round` for as long as the groups' state grows. A leak of a few bytes takes more rounds
-/// to reach the limit than a random run has. `what` names the rounds, and `advice` ends the
-/// failure.
+/// to reach the limit than a random run has. The failure message calls the rounds `what`, and ends
+/// with `advice`.
 #[allow(dead_code)] // stage 3 has a script for this
 #[track_caller]
 pub fn repeat_while_the_state_grows(

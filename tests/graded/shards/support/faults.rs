@@ -148,7 +148,8 @@ fn wait_a_moment<N: Server>(story: &mut Story<N>) {
     story.wait_for_handlers(ms(20), handlers);
 }
 
-/// Injects one random fault at this server. It lasts until [`sit_out`].
+/// Injects one random fault at this server. Unless it's a quick restart or a redelivery, it lasts
+/// until [`sit_out`].
 fn disturb<N: Server>(story: &mut Story<N>, server: Addr) {
     let others = Vec::from_iter(story.nodes().into_iter().filter(|it| *it != server));
     let one = [story.one_of(&others)];

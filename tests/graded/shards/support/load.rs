@@ -154,8 +154,8 @@ pub fn retries<N: Server>() -> Retries<N> {
     Retries::new(|ret| *ret == Ret::TryAgain).among(&all_servers::<N>())
 }
 
-/// Picks a server and a delay for `op`. Half of the first attempts go to the server in a group that
-/// responded last, as they would if the client cached the leader.
+/// Picks a delay and a random group for `op`. Half of the first attempts go to the server that last
+/// responded for that group, as they would if the client cached the leader.
 fn ask<N: Server>(turn: &Turn<'_, N>, think: u64, op: Op) -> Ask<N> {
     let any = *turn.one_of(10, &all_servers::<N>());
     let mut answered = turn.calls().iter().rev().filter(|call| is_success(call.answer()));

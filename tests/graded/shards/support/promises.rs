@@ -162,8 +162,8 @@ impl<N: Server> Checker<N> for Bounded {
 /// The time and server of the step at which a condition started.
 type Since = (SimTime, Addr);
 
-/// Checks Progress. A failure also names the step at which an account was locked, or a shard lost
-/// its owner.
+/// Checks Progress. If an account is still locked or a shard has no owner, a failure also names the
+/// step at which that started, as long as it was over a second ago.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct Unstuck {
     /// The highest index that a server of each group has applied.
@@ -203,8 +203,8 @@ impl Unstuck {
         }
     }
 
-    /// Describes the shard or account that has been stuck the longest. The others are usually
-    /// waiting for it.
+    /// Describes the shard that has had no owner for the longest, or else the oldest lock, because
+    /// the others are usually waiting for it. Ignores anything that started in the last second.
     fn cause(&self, end: SimTime) -> Option<String> {
         let shards = self.ownerless.iter().map(|(shard, (time, node))| {
             (

@@ -3,8 +3,8 @@
 use node::Addr;
 use serde::{Deserialize, Serialize};
 
-/// The load balancer. It sends a request to the passing shop that owns the request's show on a hash
-/// ring.
+/// The load balancer. It picks a passing shop from a hash ring, by the request's show or, for
+/// `Request::Pay`, by the order's ID.
 pub const BALANCER: Addr = Addr(0);
 
 /// The process from which a script calls the services.

@@ -1,5 +1,5 @@
-//! [`Balancer`] sends each request to the passing shop that owns the request's show on a hash ring.
-//! It never retries.
+//! [`Balancer`] picks a passing shop for each request from a hash ring, by the request's show or,
+//! for `Request::Pay`, by the order's ID. It never retries.
 
 use crate::address::Service;
 use crate::call::{Call, CallId, Reply};

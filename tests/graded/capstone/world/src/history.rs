@@ -34,7 +34,8 @@ pub struct Sent {
     pub at: SimTime,
     /// The call.
     pub call: Call,
-    /// The request whose task made the call, or `None` if the shop spawned the task itself.
+    /// The request whose own task made the call. It's `None` for a task that the shop spawned, and
+    /// for the balancer and the tester.
     pub request: Option<OpId>,
     /// The fault that a script injected into the call.
     pub fault: Option<Fault>,

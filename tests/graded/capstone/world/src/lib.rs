@@ -1,4 +1,4 @@
-//! The capstone's simulated world: the shop's processes, and six services built from the nodes of
+//! The capstone's simulated world: the shop's processes, and six services built from the code of
 //! six labs.
 //!
 //! Each shop process is a simulated node that owns a tokio runtime with a paused clock. A handler

@@ -24,8 +24,8 @@ pub(crate) const READY: Duration = ms(300);
 /// How long a replica stays down in [`Run::fail_over`].
 const REPLICA_DOWN: Duration = ms(1500);
 
-/// The maximum number of attempts in [`Run::call`]. A call to the ledger can fail because the shop
-/// holds a lock.
+/// The maximum number of attempts in [`Run::call`]. A call to the ledger can fail because one of
+/// the shop's transactions has locked the same account.
 const TRIES: usize = 5;
 
 /// A world that does what the test says. Nothing is random, and a message takes 1 ms.

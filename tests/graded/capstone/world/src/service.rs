@@ -1,5 +1,5 @@
-//! Shared code for the six services. A [`Front`] receives the calls, and its [`Backend`] has a
-//! lab's node execute them.
+//! Shared code for the six services. A [`Front`] receives the calls, and its [`Backend`] executes
+//! them using a lab's code.
 //!
 //! Faults never interrupt a service's handlers, so a call has taken effect if and only if its
 //! [`Msg::Effect`] was sent.

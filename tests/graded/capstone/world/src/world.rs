@@ -216,8 +216,8 @@ impl World {
 
     /// Plays a script with [`Trap::NONE`], and then once for each of the `faults` at each call that
     /// the trap counted. A fault is a [`crate::Fault`] or a [`Trap::lasting`]. The script has to
-    /// set the trap with [`Run::arm`]. If there are more than 60 calls, we try the first 30 and 30
-    /// of the rest.
+    /// set the trap with [`Run::arm`]. If there are more than 60 calls, we try the first 30 and up
+    /// to 30 of the rest.
     ///
     /// The test fails if the trap didn't count any calls, because then no fault was tried.
     #[track_caller]
@@ -263,8 +263,8 @@ impl World {
         positions.len()
     }
 
-    // These functions are not generic, so that the simulator is compiled with this crate, and not
-    // after each save.
+    // These functions aren't generic, so the simulator is compiled once with this crate, instead of
+    // each time the shop's code changes.
 
     #[track_caller]
     fn play(&self, t: &mut Test, judge: Rc<dyn Judge>, play: &mut dyn FnMut(&mut Run<'_>)) {

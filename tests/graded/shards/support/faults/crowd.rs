@@ -13,8 +13,8 @@ pub fn judge_crowd(t: &mut Test, load: Load) {
     t.stories(&[scenario], promises(), &[crowd], 1);
 }
 
-/// An ideal group repeats some of the requests by itself. Near the end, the run's first messages
-/// arrive again too.
+/// An ideal group creates late copies by itself, by committing some requests again. Near the end,
+/// the run's first messages arrive again too.
 fn crowd(story: &mut Story<OnIdeal>) {
     story.keep_messages();
     story.wake_clients();

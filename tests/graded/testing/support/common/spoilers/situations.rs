@@ -199,8 +199,8 @@ impl Moment<'_> {
         self.last_attempt().is_some_and(|last| self.run.servers[last] != self.server())
     }
 
-    /// Returns true if another client makes a concurrent call of this kind about the same job. If
-    /// this call is a list, any job counts.
+    /// Returns true if another client makes a concurrent call of this kind about the same job, and
+    /// neither call times out. If this call is a list, any job counts.
     fn overlaps(&self, kind: Kind) -> bool {
         let call = self.call();
         self.run.history.iter().any(|other| {
