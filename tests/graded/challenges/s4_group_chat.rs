@@ -102,8 +102,8 @@ pub fn group_chat_works_in_any_order_of_messages() {
         for scope in question_and_reply() {
             t.search_orders(&phones(), QuestionFirst::default(), &scope);
         }
-        // The steps that are worth points promise that a user retries before starting the next
-        // operation.
+        // In the steps that are worth points, a user never retries an operation after starting the
+        // next one. Here a user does.
         let impatient = with_users(phones(), Users { tries: 1, ..USERS });
         t.stories(&[impatient], (Promises::default(), AFTER_FAULTS), &[overtaken_retry], 20_000);
     });

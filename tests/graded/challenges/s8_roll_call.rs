@@ -81,7 +81,7 @@ pub fn roll_call_works_with_crashes_and_power_cuts() {
         }
         let plots = [restarts_and_stops, returns_again_and_again, several_crash, witnesses_forget];
         tell(t, &plots, lossy(), Promises::default());
-        // Only in a large cluster is the news about two incarnations still spreading at the
+        // Only in a large cluster is news from before and after the restart still spreading at the
         // deadline, and even there not in every run.
         let fifty = [polled(50).with_faults(lossy())];
         t.stories(&fifty, Promises::default(), &[restarts_and_stops], 400_000);
@@ -108,8 +108,8 @@ pub fn roll_call_stays_within_the_budget() {
     });
 }
 
-/// How often a story queries all servers. Servers also stop and start at multiples of this
-/// interval, so there's a poll at each deadline.
+/// How often a story queries all servers. Stories mostly stop and start servers at multiples of
+/// this interval too, so that a poll falls right on the deadline.
 const POLL_MS: u64 = 500;
 const END: Duration = FAULTS_FOR.saturating_add(QUIET_FOR);
 
@@ -205,8 +205,8 @@ fn two_outages(story: &mut Story<Server>) {
     poll_until(story, END);
 }
 
-/// A server restarts, and then stops while news about both incarnations is still spreading. The
-/// larger the cluster, the longer the second incarnation needs to become known.
+/// A server restarts, and then stops while news from before and after the restart is still
+/// spreading. The larger the cluster, the longer it takes for the restart to become known.
 fn restarts_and_stops(story: &mut Story<Server>) {
     let (server, stop) = (circle(story)[0], poll_within(story, 9..14));
     let second_life = story.within(ms(20)..ms(70)) * story.nodes().len() as u32;
@@ -216,8 +216,8 @@ fn restarts_and_stops(story: &mut Story<Server>) {
     poll_until(story, END);
 }
 
-/// A server restarts several times. Each incarnation must override the news about all earlier ones,
-/// no matter what its wall clock says.
+/// A server restarts several times, and its wall clock jumps back each time. The other servers have
+/// to take it back anyway, no matter what they heard about it before.
 fn returns_again_and_again(story: &mut Story<Server>) {
     let servers = circle(story);
     stop_within(story, servers[1], 0..1);

@@ -131,7 +131,7 @@ fn said(sent: Vec<(Addr, Msg)>) -> Option<(bool, u64)> {
     })
 }
 
-/// Fixes the election timeouts that S2 and S3 draw at `s2` and `s3`.
+/// Makes S2 draw `s2` as its election timeout from now on, and S3 draw `s3`.
 #[track_caller]
 fn draws<N: Server>(w: &mut Script<N>, s2: Duration, s3: Duration) {
     w.next_within(S2, &[s2; 400]);

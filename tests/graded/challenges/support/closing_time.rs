@@ -251,7 +251,8 @@ impl Balanced {
     }
 }
 
-/// Records a step in the journal, but only in a traced run, since nobody reads about the others.
+/// Records a step in the journal if the run is traced. The journal only adds detail to failure
+/// messages, so other runs don't need it.
 fn note(journal: &mut Journal, step: &Step<'_, Bank>) {
     match step.event {
         _ if !step.is_traced() => {}

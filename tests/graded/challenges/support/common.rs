@@ -177,8 +177,8 @@ pub fn interrupt<N: Node>(story: &mut Story<N>, nodes: &[Addr], failing: Failing
     }
 }
 
-/// Waits for a while, which is rarely longer than a typical timeout, and then ends the faults. Held
-/// messages may stay held, so that they arrive during later work.
+/// Waits for a random time, which is occasionally long enough to outlast any usual timeout, and
+/// then ends the faults. Held messages may stay held, so that they arrive during later work.
 pub fn sit_out<N: Node>(story: &mut Story<N>) {
     let longest = story.one_of(&[10, 10, 60, 60, 150, 400, 400, 1_500]);
     let end = story.now() + story.within(ms(longest / 2)..ms(longest));

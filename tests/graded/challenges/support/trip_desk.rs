@@ -39,7 +39,7 @@ node::cast! {
     Desk(Box<Desk>) { node: Desk, config: Config, view: View::Desk }
     /// Provided.
     Supplier(Supplier<Desk>) { config: BTreeSet<Trip>, view: View::Supplier }
-    /// Only used in the step that earns a star.
+    /// Only used by [`popular_agency`], for an optional step.
     Popular(Popular) { config: Places, view: View::Supplier }
 }
 

@@ -76,9 +76,9 @@ impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for StateMachineSafety {
     }
 }
 
-/// **G-I5** for what Raft reports to its state machine. Between restarts, a server reports each
-/// index once, in order, starting at its snapshot, and all servers report the same entries. This is
-/// for a [`Raft`] without a store, whose clients get the reports.
+/// **G-I5** for what Raft reports to its state machine. A server reports each index after its
+/// snapshot once and in order, and only starts over after a restart or for a new watch. All servers
+/// report the same entries. This is for a [`Raft`] without a store, whose clients get the reports.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Told {
     /// For each index: the term, and the bytes of the command.

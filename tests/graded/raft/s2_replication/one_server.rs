@@ -64,8 +64,8 @@ fn a_follower_keeps_what_matches() {
     });
 }
 
-/// The round number in a reply tells the leader when it reached the follower. Stage 4 relies on
-/// this.
+/// A reply repeats the request's round number, so the leader can tell which round reached the
+/// follower. Stage 4 relies on this.
 fn an_answer_names_its_round(t: &mut sim::Test) {
     let requests = [
         (2, 1, "that matches the log"),

@@ -334,7 +334,7 @@ fn an_old_entry_on_a_majority_is_not_committed_after_crashes() {
     grade("G-I5 StateMachineSafety", |t| {
         let invariants = (StateMachineSafety::default(), LogMatching::default());
         t.script(&manual(3, &THREE), invariants, |w| {
-            // Recreate Figure 8 with three servers, using crashes and one partition.
+            // Recreate Figure 8 with three servers, using crashes and cut links.
             lead(w, S2, 1);
             lead(w, S1, 2);
             w.isolate(S1);

@@ -118,8 +118,7 @@ fn a_read_counts_voters_once() {
     });
 }
 
-/// Half of the voters isn't enough to confirm a read. The other half may have elected a new leader
-/// together with one of them.
+/// A read needs a majority of the voters to answer its round, and exactly half isn't a majority.
 fn half_the_voters_confirm_no_read(t: &mut sim::Test) {
     for servers in [&FIVE[..2], &FIVE[..4]] {
         let mut one: Alone<Kv> = Alone::boot(S1, diskless(kv(4, servers)));
@@ -186,8 +185,8 @@ fn a_conflict_answers_a_round_too() {
             None,
             "the reply to a read, after a follower's reply from an earlier term",
         );
-        // S1 led before, and has restarted since, so its rounds started over at 1. S2 now rejects a
-        // request from before the restart.
+        // Pretend that S1 led before and then restarted, so its rounds started over at 1. S2 now
+        // rejects a request from before the restart.
         (m.round, m.term) = (round + 9, Term(1));
         one.hear(S2, Msg::Appended(m.clone()));
         let text =

@@ -70,7 +70,7 @@ fn a_client_is_remembered_in_a_snapshot() {
             }
             w.isolate(S1);
             lead(w, S3, 2);
-            // The client never got its response, so it retries.
+            // The client retries, as if it had never gotten its response.
             let again = ask(w, S3, 7, 2, "only ");
             settle(w, S3, again);
             w.same(

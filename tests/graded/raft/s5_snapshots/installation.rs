@@ -122,7 +122,7 @@ fn a_snapshot_that_comes_late_turns_nothing_back() {
             w.fire(S1, &HEARTBEAT);
             w.run_for(MOMENT);
             let mut late = Vec::new();
-            // S3 gets the chunks, and a duplicate of each is still in flight.
+            // Deliver the held messages to S3 one at a time, and note which ones are chunks.
             for _ in 0..20 {
                 let waiting = w.waiting();
                 let to_s3 = |(from, to, _): &(Addr, Addr, &Msg)| (*from, *to) == (S1, S3);
@@ -136,7 +136,6 @@ fn a_snapshot_that_comes_late_turns_nothing_back() {
                 w.run_for(ms(2));
             }
             w.expect(!late.is_empty(), "S1 has not sent a snapshot");
-            // S1 sends the same chunks again, because it got no answer.
             w.cut_link(S3, S1);
             w.release(S1, S3);
             w.heal();
@@ -158,7 +157,8 @@ fn a_copy_of_a_snapshot_turns_nothing_back() {
             w.isolate(S3);
             fill(w, S1, 2..=4);
             w.heal();
-            // From now on, S3 gets a late duplicate of everything that S1 sends.
+            // While S3 catches up, the messages that S1 sends it are duplicated, and the duplicates
+            // arrive 3 s late.
             w.hold(S3, S1);
             for _ in 0..20 {
                 w.duplicate_next(S1, S3, ms(3_000));
@@ -295,7 +295,8 @@ fn pieces_are_lost_and_leaders_change() {
                 w.drop_next(S3, S1, lost);
                 w.fire(S1, &HEARTBEAT);
                 w.run_for(ms(4));
-                // Half of the snapshot has arrived. S1 takes a newer one, and keeps sending.
+                // S3 may still be missing some or all of the snapshot. S1 takes a newer one, and
+                // keeps sending.
                 fill(w, S1, 7..=10);
                 w.drop_next(S1, S3, lost);
                 w.isolate(S1);

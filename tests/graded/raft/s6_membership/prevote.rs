@@ -89,7 +89,8 @@ fn a_server_asks_before_it_stands() {
             Role::Candidate,
             "S2's role in its election, when only it has voted",
         );
-        // One vote isn't enough to win, so S2 starts a pre-vote for the next term.
+        // Two of five votes, S1's and its own, aren't enough for S2 to win, so it starts a pre-vote
+        // for the next term.
         one.hear(S1, vote(3, true));
         let mut one = leaderless(one);
         one.fire(ELECTION);

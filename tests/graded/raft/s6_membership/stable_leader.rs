@@ -322,8 +322,8 @@ fn a_leader_that_hears_nobody_gives_way_in_time() {
         t.script(&cluster(6, &THREE), all(), |w| {
             draws(w, ms(299), ms(299));
             wait_for(w, S1);
-            // A leader uses the minimum election timeout, no matter which timeout it draws for
-            // elections.
+            // The time between a leader's quorum checks is the minimum election timeout, no matter
+            // which timeouts it draws for elections.
             w.next_within(S1, &[ms(299); 40]);
             w.run_for(ms(220));
             w.isolate(S1);
