@@ -498,7 +498,7 @@ fn a_new_weight_replaces_the_old_one() {
             );
         }
 
-        // With only 256 positions, two of a member's points often collide. Removing one of them
+        // With only 256 positions, two of a member's points sometimes collide. Removing one of them
         // must leave the other in place.
         for member in webs(200) {
             for (old, new) in [(2, 1), (1, 2)] {

@@ -93,8 +93,8 @@ fn of_equal_scores_the_first_name_wins() {
                 t.check_eq(rendezvous(&order, key), Some(&first), text);
             }
         }
-        // Near ties aren't ties. The scores for these keys agree in their first 29, 32 and 54 bits,
-        // and the last pair is equal when converted to floating point.
+        // Near ties aren't ties. In these four cases, the two scores agree in their first 29, 29,
+        // 32 and 54 bits. The last pair is equal when converted to `f64`.
         for (key, other, wanted) in [
             (364_459_162, web(2), web(1)),
             (18_050_893, web(1), web(2)),

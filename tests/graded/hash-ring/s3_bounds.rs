@@ -62,7 +62,8 @@ fn the_cap_is_rounded_up_exactly() {
             (u64::MAX, 1, 0, u64::MAX),
             (3 << 60, 3, 1_000, 2 << 60),
             (7, 0, 250, 0),
-            // Floating point gives one too many here, whether it multiplies or divides first.
+            // Floating point gives one too many in the next two cases, and one too few in the
+            // third.
             (100, 1, 100, 110),
             (50, 1, 100, 55),
             ((1 << 60) + 1, 1, 0, (1 << 60) + 1),
@@ -258,8 +259,7 @@ fn a_released_key_makes_room() {
             fresh == Bounded::new(0),
             "all keys were released, but the state differs from a new one",
         );
-        // If the number of keys is known in advance, that still applies after every key is
-        // released.
+        // Releasing every key must not reset the number of keys that `expecting` was given.
         let home = ring.owner(key).cloned().expect("an owner");
         let mut nine = Bounded::expecting(9, 0);
         for when in ["before", "after"] {
@@ -387,7 +387,7 @@ fn a_removal_moves_few_keys() {
             keys.iter().map(|key| bounded.place(ring, *key, Overflow::Clockwise)).collect()
         };
         // Each case is ε in thousandths, and the maximum percentage of keys that may move: 3/ε²
-        // times the 2% that one member in 50 holds.
+        // times the 2% that one member in 50 holds, but at least 6%.
         for (epsilon, most) in [(300, 66.0), (500, 24.0), (1_000, 6.0), (2_000, 6.0)] {
             let (one, two) = (place(&before, epsilon), place(&after, epsilon));
             let all = one.iter().chain(&two).all(Option::is_some);

@@ -241,8 +241,9 @@ fn every_fate_of_the_first_five_messages() {
 const DELIVER: u32 = 0;
 const LOSE: u32 = 1;
 
-/// Delivers, drops or delays the oldest message that isn't already delayed, depending on `fate`.
-/// `delayed` lists the sender of each delayed message.
+/// Delivers, drops or delays one message, depending on `fate`. It picks the oldest request that
+/// isn't already delayed, or the oldest such reply if there's no request. `delayed` lists the
+/// sender of each delayed message.
 fn deal(w: &mut World, delayed: &mut Vec<node::Addr>, fate: u32) {
     let next = |w: &World| {
         let link = |(from, to)| {

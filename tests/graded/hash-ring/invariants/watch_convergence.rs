@@ -7,7 +7,8 @@ use std::time::Duration;
 const NAME: &str = "B-I7 WatchConvergence";
 
 /// Checks **B-I7 WatchConvergence** (see `invariants.md`). Each watcher's list must match the
-/// registry's within `soon` of a change, or within `poll` of a fault.
+/// registry's within `soon` of a change. If there was a recent fault, or messages can be lost, the
+/// watcher has until `poll` after the latest change or fault.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct WatchConvergence {
     registry: Addr,

@@ -302,7 +302,7 @@ fn a_probe_that_failed_changes_nothing() {
     grade("B-I4 Capacity", |t| {
         a_backend_serves(t);
 
-        // Four probes are in flight before the first one times out.
+        // Four more probes are sent before the first one times out.
         let often = BalancerConfig { probe_every: ms(12), ..balancing() };
         t.script(&balanced(blocking(), often), (), |w| {
             begins(w);

@@ -11,7 +11,7 @@ pub fn small() -> Space {
     Space::new(8)
 }
 
-/// Returns four members whose points collide on [`small`] when they have three each.
+/// Returns four members. With three points each on [`small`], some of their points collide.
 pub fn four() -> Vec<Member> {
     ["cat", "elk", "fox", "yak"].map(Member::from).to_vec()
 }

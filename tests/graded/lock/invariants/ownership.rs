@@ -54,8 +54,8 @@ impl Checker<Cast> for Ownership {
     }
 }
 
-/// Returns whether the request changes an existing lease. D-I1 covers the requests that acquire a
-/// lock.
+/// Returns whether the request tries to change an existing lease. D-I1 covers the requests that
+/// acquire a lock.
 fn changes_a_lease(request: &Request) -> bool {
     matches!(
         request,

@@ -78,7 +78,7 @@ fn a_slow_answer_shortens_the_belief() {
             let first = w.op(A, lock());
             w.run_for(ms(260));
             granted(w, first, "the grant took 250 ms");
-            // From now on, a reply doesn't arrive until the next renewal has been sent.
+            // With a delay of 400 ms, a reply doesn't arrive until the next renewal has been sent.
             for slow in [250, 400] {
                 w.delay(SERVER, A, ms(slow));
                 for _ in 0..20 {
@@ -191,7 +191,8 @@ fn in_doubt_it_stops() {
     });
 }
 
-/// Has A take the lock, and then holds back the server's replies until A's deadline has passed.
+/// Has A take the lock, holds back the server's replies, and runs until A's deadline has passed.
+/// The replies stay held until the caller releases them.
 fn unheard(w: &mut Script<Cast>) {
     takes(w, A, FREE);
     w.hold(SERVER, A);

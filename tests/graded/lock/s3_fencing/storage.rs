@@ -67,7 +67,7 @@ fn a_write_that_was_on_its_way_is_refused() {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             takes(w, A, FREE);
             w.hold(A, STORAGE);
-            // A checks its lease and sends the write, which is then delayed.
+            // This is A's first write, so it starts with an `Open`, which is held back.
             let late = w.op(A, write("from A"));
             w.run_for(ms(150));
             w.pause(A);

@@ -67,8 +67,8 @@ fn repeated_elections_do_not_keep_a_dead_holders_lock() {
                 let id = asks_for(w, B, ms(50));
                 got = got.or(locked(w.answer(id)).then_some(round));
             }
-            // Each round takes 300 ms. An election extends the lease by the time since the last
-            // checkpoint, which is at most 100 ms.
+            // Each round takes 300 ms. An election may extend the lease by at most the time since
+            // the last checkpoint, which is up to 100 ms.
             let text = format!(
                 "A crashed, and there's an election every 300 ms. B should get the lock before \
                  round 7, but got it in round {got:?}"
@@ -229,13 +229,14 @@ fn a_renewal_moves_along_with_its_whole_time() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
-            // A renews at 333 and 666 ms. The checkpoints before that recorded less remaining time.
+            // A renews at 343 and 676 ms. The last checkpoint before the second renewal recorded
+            // less than a full TTL.
             w.run_for(ms(670));
             w.crash(ONE);
             leads(w, TWO);
             w.hold(A, TWO);
             w.hold(A, ONE);
-            // A's last renewal lets it act for almost a TTL after 666 ms.
+            // A's last renewal lets it act for almost a TTL after 676 ms.
             w.run_for(ms(700));
             holds(w, A, "A's last renewal was answered, and was sent less than 980 ms ago");
             let second = asks_for(w, B, ms(150));
@@ -344,8 +345,8 @@ fn whoever_asks_an_old_leader_gets_the_lock_from_the_new_one() {
     });
 }
 
-/// Has A take the lock at the new leader, server 2, while server 1 still thinks that it leads. A
-/// will try server 1 next.
+/// Has A take the lock at the new leader, server 2, while server 1 still thinks that it leads. From
+/// then on, A's messages to server 2 are held back, so A ends up trying server 1.
 ///
 /// Server 1 believes that the lock is free or, if `taken` is set, that B holds it. In that case, B
 /// took the lock at server 1 and released it at server 2.

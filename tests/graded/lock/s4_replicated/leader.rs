@@ -155,7 +155,8 @@ fn only_the_owner_renews_and_releases_at_a_leader() {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
 
-            // A held the lock before it restarted. Its requests must not affect B's lease.
+            // A crashes, and B takes the lock. After A restarts, its requests must not affect B's
+            // lease.
             w.crash(A);
             w.run_for(longest(TTL) + ms(50));
             takes(w, B, "A crashed more than a TTL ago");

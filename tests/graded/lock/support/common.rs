@@ -190,8 +190,8 @@ pub fn drifting(scene: Scenario<Cast>, ppm: u32) -> Scenario<Cast> {
     })
 }
 
-/// Configures clients that assume no clock drift, and don't retry or give up within the few ticks
-/// that the explorer covers.
+/// Makes plain clients and sessions wait 100 s before they retry or give up, which is longer than a
+/// script or an exploration lasts. Sessions also assume that clocks don't drift.
 pub fn patient(scene: Scenario<Cast>) -> Scenario<Cast> {
     let ever = ms(100_000);
     scene.configured(|_, cfg| match cfg {

@@ -26,7 +26,8 @@ pub const RETRY_BUDGET: &str = "A-I6 RetryBudget";
 
 pub type World = Script<Observed>;
 
-/// Returns the settings for most tests: a timeout of 100 ms, and limits too high to matter.
+/// Returns the settings for most tests: a timeout of 100 ms, a backoff that doesn't grow, and other
+/// limits too high to matter.
 pub fn config() -> Config {
     Config::new(SERVER)
 }
@@ -124,8 +125,8 @@ pub fn succeeds(w: &mut World, call: OpId) {
     w.expect_of(COMPLETION, matches!(answer, Ret::Total(_)), text);
 }
 
-/// Checks that the client gives up on an unanswered call within 2 s, and returns `Unknown`. `limit`
-/// names the limit that the call reached, for the failure message.
+/// Checks that the client gives up on an unanswered call within 2 s, with the result `Unknown`.
+/// `limit` names the limit that the call reached, for the failure message.
 #[track_caller]
 pub fn is_given_up(w: &mut World, call: OpId, limit: &str) {
     let answered = w.run_until(ms(2_000), |w| w.answer(call).is_some());

@@ -143,8 +143,8 @@ impl Network {
     }
 }
 
-/// Makes `calls` and runs until `end`. Each call is a time and a client, whose addresses start
-/// at 1. The server has address 0, and handles 1,000 requests per second.
+/// Makes `calls` and runs until `end`. Each call is a time and a client's address. The clients'
+/// addresses start at 1. The server has address 0, and handles 1,000 requests per second.
 pub fn run(
     config: &Config,
     calls: impl Iterator<Item = (Duration, Addr)>,

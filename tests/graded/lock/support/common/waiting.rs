@@ -60,8 +60,8 @@ pub fn a_unlocks(w: &mut Script<Cast>) {
     w.run_for(ms(20));
 }
 
-/// Checks that the operation `id` gets the lock when a lease expires, even though no client sends
-/// another request.
+/// Checks that the operation `id` gets the lock within a little more than one TTL, which is long
+/// enough for the current lease to expire.
 #[track_caller]
 pub fn inherits(w: &mut Script<Cast>, id: OpId, why: &str) {
     w.run_until(longest(TTL) + ms(60), |w| locked(w.answer(id)));
