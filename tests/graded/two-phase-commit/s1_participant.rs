@@ -476,9 +476,9 @@ fn a_participant_forces_few_writes() {
     });
 }
 
-/// Adds a client that runs one transaction at a time, each at a single bank, and aborts every
-/// fourth. It retries a commit until it's acknowledged, and an abort until the bank no longer knows
-/// the transaction.
+/// Adds a client that runs one transaction at a time, each at a single bank, and aborts those whose
+/// `seq` is a multiple of 4. It retries a commit until it's acknowledged, and an abort until the
+/// bank no longer knows the transaction.
 fn program(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
     scene.client(name, |turn| {
         Some(Ask { node: CLIENT, op: next(turn), after: ms(turn.draw.below(8)) })

@@ -616,7 +616,7 @@ fn every_order_around_a_crash() {
             }
         });
 
-        // With a limit of 0, the coordinator compacts its log at every opportunity.
+        // With a limit of 0, the coordinator compacts its log after every acknowledgment.
         let scene = manual(coordinated(3, &[A, B])).configured(|_, cfg| {
             if let CastConfig::Coordinator(cfg) = cfg {
                 cfg.log_limit = 0;

@@ -24,7 +24,7 @@ pub struct HerdBound {
 }
 
 impl HerdBound {
-    /// Creates a checker for servers that issue one token per key and `interval`.
+    /// Creates a checker for servers that wait at least `interval` between two tokens for a key.
     pub fn new(interval: Duration) -> Self {
         HerdBound {
             interval,

@@ -82,7 +82,7 @@ pub fn decode_whole(t: &mut Test, stream: &[u8]) -> Vec<String> {
     decode(t, [stream]).0
 }
 
-/// Returns a stream with every kind of request, and what a decoder must find in it.
+/// Returns a stream that mixes valid and invalid requests, and what a decoder must find in it.
 pub fn conversation() -> (Vec<u8>, Vec<String>) {
     // The data of rejected requests looks like commands.
     let trap = |length: usize| "flush_all\r\n".repeat(length.div_ceil(11))[..length].to_string();

@@ -9,8 +9,8 @@ use sim::{Map, Set, Step, Violation};
 pub struct Durable {
     /// The batches by offset, each with the epoch of the leader that exposed it.
     batches: Map<Offset, (LeaderEpoch, Batch)>,
-    /// The epochs whose leaders are known to have every batch. That stays true, because a leader
-    /// doesn't truncate its log.
+    /// The epochs whose leaders have passed the check. A leader doesn't truncate its log, so we
+    /// only check it again when `batches` grows.
     complete: Set<LeaderEpoch>,
 }
 

@@ -44,8 +44,8 @@ pub fn a_right_checksum_is_not_enough(t: &mut Test) {
     }
 }
 
-/// Checks that an invalid batch counts as damage if an intact one follows it, whatever is wrong
-/// with it.
+/// Checks that an invalid batch counts as damage if an intact one follows it, no matter what made
+/// it invalid.
 pub fn an_intact_batch_proves_damage(t: &mut Test) {
     let batches = [batch(10, 1), batch(11, 2), batch(13, 1)];
     let bytes = joined(&batches);

@@ -53,8 +53,8 @@ fn behind(log_end: u64, caught_up: u64) -> Follower {
     Follower { fetched_at: at(1_000), end_then: Offset(9), ..fetched(4, log_end, caught_up) }
 }
 
-/// Checks that only the log ends determine what's committed. Where the leader's epoch started
-/// doesn't matter, and neither does a proposal to shrink the set.
+/// Checks that the shortest in-sync log determines what's committed, wherever the leader's epoch
+/// started. Proposing to drop that replica mustn't commit more.
 pub fn only_the_ends_commit(t: &mut Test) {
     let mut progress = known_by_s1(0, 7, &[(S2, behind(5, 0)), (S3, behind(3, 0))]);
     for min_insync in 1..=3 {
@@ -74,8 +74,8 @@ pub fn only_the_ends_commit(t: &mut Test) {
     );
 }
 
-/// Checks that fetching isn't enough to stay in sync, and that a member of the set doesn't need the
-/// records that a replica needs to join it.
+/// Checks that fetching isn't enough to stay in sync, and that a replica may stay in the set even
+/// though its log would be too short to join it.
 pub fn fetching_is_not_catching_up(t: &mut Test) {
     let cases = [
         (

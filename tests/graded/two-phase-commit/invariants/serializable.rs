@@ -57,7 +57,7 @@ impl Checker<Cast> for Serializable {
 }
 
 impl Serializable {
-    /// Converts a call that returned into a transaction of the history.
+    /// Returns the history's entry for `call`, or `None` if its client wasn't told the outcome.
     fn told(
         &self,
         call: &Call<Op, Ret>,

@@ -11,8 +11,8 @@ use node::record;
 use sim::{Script, Test, ms};
 use std::collections::BTreeSet;
 
-/// Checks that each incarnation has a higher number, even if the previous one committed nothing and
-/// the wall clock goes backward.
+/// Checks that each restart gives the coordinator a higher epoch, even if it committed nothing in
+/// the previous one and the wall clock goes backward.
 pub fn every_start_has_a_greater_number(t: &mut Test) {
     t.script(&coordinated(2, &[A]), (), |w| {
         let mut last: Option<Gid> = None;
@@ -85,8 +85,8 @@ fn starts_with(w: &mut Script<Cast>, log: Vec<u8>) {
     w.restart(COORDINATOR);
 }
 
-/// Checks that `past` stays within its limit, and tries a log that's nothing but a torn record, and
-/// one whose last record is damaged.
+/// Restarts the coordinator with three logs: one with more ended commits than `past` may hold, one
+/// that's nothing but a torn record, and one whose last record is damaged.
 pub fn other_logs_are_read(t: &mut Test) {
     let scene = coordinated(2, &[A, B]).configured(|_, cfg| {
         if let CastConfig::Coordinator(cfg) = cfg {

@@ -38,7 +38,7 @@ pub fn a_restarted_bank_asks_every_other(t: &mut Test) {
             w.crash(COORDINATOR);
             w.crash(down);
             restarts(w, B);
-            // These choices are for a solution that only asks one other bank at a time.
+            // If a solution asks one random bank at a time, these draws make it try each one.
             w.next_choices(B, &[0, 1, 2, 0, 1, 2]);
             w.run_for(questions());
             let text = "B restarted, and can ask a bank that has committed. B's balance";

@@ -80,8 +80,8 @@ pub fn a_holder_does_not_queue(t: &mut Test) {
             does(w, tx(2), 1, &[on(A, 0, first)]);
             asks(w, A, tx(1), work(1, &[add(A, -10), on(A, 1, Action::Add(10))]));
             does(w, tx(2), 2, &[on(A, 0, Action::Share)]);
-            // The waiting work doesn't conflict with a plain read, or with a write to another
-            // account.
+            // The waiting work doesn't block a plain read, or a write to the account that it hasn't
+            // reached yet.
             does(w, tx(3), 1, &[on(A, 0, Action::Read), on(A, 1, Action::Add(1))]);
         });
     }

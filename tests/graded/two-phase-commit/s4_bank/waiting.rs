@@ -207,8 +207,8 @@ fn one_gives_up(w: &mut Script<Cast>, cycle: &[(Gid, OpId)], how: &str) {
     );
 }
 
-/// Checks deadlocks with the transactions' ages in every order. The cycles go through the wait
-/// queue, involve a lock shared with another reader, or span a restart of the coordinator.
+/// Checks a deadlock that goes through the wait queue, with the transactions' ages in every order.
+/// Then checks one over a shared lock, with transactions from the same epoch or different ones.
 pub fn every_circle_is_broken(t: &mut Test) {
     let scene = wide(locking());
     let change = Action::Add(1);

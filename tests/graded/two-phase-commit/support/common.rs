@@ -44,7 +44,7 @@ pub fn accounts(bank: Addr) -> [Account; 2] {
     [1, 2].map(|n| Account::from(format!("{letter}{n}")))
 }
 
-/// Returns a bank's name for messages: A, B or C.
+/// Returns a bank's name for messages: A, B, and so on.
 pub fn letter(bank: Addr) -> String {
     char::from(b'A' + (bank.0 - A.0) as u8).to_string()
 }

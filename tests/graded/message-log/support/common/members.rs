@@ -16,8 +16,8 @@ pub fn fill(w: &mut Script<Cast>, broker: Addr, records: usize) {
     w.run_for(ms(10));
 }
 
-/// Keeps polling `members` until they've returned `wanted` records in total. Their applications are
-/// then still working on the last ones.
+/// Polls `members` until they've returned at least `wanted` records in total, which leaves their
+/// applications working on the last ones. If that takes too many polls, returns what it has.
 pub fn consume(w: &mut Script<Cast>, members: &[Addr], wanted: usize) -> Vec<Got> {
     let mut open: Vec<(Addr, OpId)> = members.iter().map(|m| (*m, w.op(*m, Op::Poll))).collect();
     let mut all = Vec::new();
