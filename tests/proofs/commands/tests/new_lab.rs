@@ -61,6 +61,15 @@ fn a_name_that_cannot_work_is_refused() {
 }
 
 #[test]
+fn a_new_lab_does_not_reuse_the_name_of_another_library() {
+    let copy = Copy::of_the_workbook("new_lab_library");
+    copy.edit("solutions/toy/Cargo.toml", "\"toy\"", "\"dist_shop\"");
+    copy.lab("course new-lab shop").ends_with(0);
+    let manifest = copy.read("solutions/shop/Cargo.toml");
+    assert!(manifest.contains("name = \"dist_shop_lab\""), "{manifest}");
+}
+
+#[test]
 fn an_own_lab_survives_an_update() {
     let old = with_own_lab("own_lab_old");
     let new = Copy::of_the_workbook("own_lab_new");

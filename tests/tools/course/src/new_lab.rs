@@ -93,11 +93,24 @@ fn validate_name(workbook: &Workbook, name: &str) -> Result<(), Error> {
     Err(Error::Usage(format!("{reason}: choose another name")))
 }
 
+/// Returns a name for the new lab's library. It gets a suffix if another lab uses it, as the
+/// capstone does with `dist_shop`.
+fn library_name(workbook: &Workbook, name: &str) -> Result<String, Error> {
+    // The prefix rules out keywords and names like `sim`.
+    let library = format!("dist_{}", name.replace('-', "_"));
+    for lab in &workbook.labs {
+        let path = workbook.solution_folder(&lab.name).join("Cargo.toml");
+        let manifest = fs::read_to_string(&path).map_err(Error::file("read", &path))?;
+        if manifest.contains(&format!("\"{library}\"")) {
+            return Ok(library + "_lab");
+        }
+    }
+    Ok(library)
+}
+
 fn write(workbook: &Workbook, name: &str) -> Result<(), Error> {
     let root = &workbook.root;
-    // The prefix rules out keywords and names like `sim`. It doesn't guarantee a unique name: the
-    // workbook already has a `dist_shop`.
-    let library = format!("dist_{}", name.replace('-', "_"));
+    let library = library_name(workbook, name)?;
     let title = name[..1].to_uppercase() + &name[1..].replace('-', " ");
     for (parent, path, template) in FILES {
         let text = template
