@@ -364,3 +364,11 @@ fn keep_without_a_seed_prints_a_note() {
         assert!(!seeded.err.contains(note), "{}", seeded.err);
     }
 }
+
+#[test]
+fn replay_with_seeds_searches_instead_of_repeating_the_last_failure() {
+    let copy = flawed("replay_seeds");
+    copy.lab("test toy 1").ends_with(1).has("seed 12");
+    copy.lab("replay --seeds 5").ends_with(0);
+    copy.lab("replay --seeds 20").ends_with(1);
+}

@@ -74,6 +74,11 @@ impl RunOptions {
         }
     }
 
+    /// Returns true if the options say which runs to try. `--keep` alone doesn't.
+    pub fn chooses_runs(&self) -> bool {
+        self.seeds.is_some() || self.seed.is_some() || self.schedule.is_some()
+    }
+
     /// Prints a note if there's a `--keep` without a `--seed`. Only call this for graded tests,
     /// because a test from `replay --save` has its own seed, which `--keep` applies to.
     pub fn note_unused_keep(&self) {
@@ -123,7 +128,7 @@ impl Test {
         line.at_most(3)?;
         let run = RunOptions::parse(line);
         let seconds = parse_seconds(line)?;
-        if seconds.is_some() && (run.seeds.or(run.seed).is_some() || run.schedule.is_some()) {
+        if seconds.is_some() && run.chooses_runs() {
             return Err(Error::Usage(
                 "--seconds picks its own seeds, so you can't combine it with --seeds, --seed or \
                  --schedule"

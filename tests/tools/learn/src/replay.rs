@@ -133,8 +133,7 @@ fn replay_graded_test(
 /// Shows the last failure as it was recorded, without details, if a rerun would have to wait for
 /// another build or couldn't add anything. Returns `None` if the test should be rerun instead.
 fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, Error> {
-    let needs_rerun = args.run.seed.is_some()
-        || args.run.schedule.is_some()
+    let needs_rerun = args.run.chooses_runs()
         || args.run.keep.is_some()
         || args.without.is_some()
         || args.from.is_some()
@@ -218,7 +217,7 @@ fn select_run<'w>(
     workbook: &'w Workbook,
     args: &args::Replay,
 ) -> Result<(&'w Lab, &'w Stage, Settings), Error> {
-    let has_explicit_run = args.run.seed.is_some() || args.run.schedule.is_some();
+    let has_explicit_run = args.run.chooses_runs();
     let last = last_matching_failure(workbook, args);
     if !has_explicit_run && let Some(last) = &last {
         let lab = workbook.lab(&last.lab)?;
@@ -249,7 +248,7 @@ fn select_run<'w>(
 
     // Unless the options say otherwise, repeat the run in which this test last failed.
     let mut settings = args.run.settings(Some(test.clone()));
-    let has_options = has_explicit_run || settings.keep.is_some() || settings.seeds.is_some();
+    let has_options = has_explicit_run || settings.keep.is_some();
     if let Some(failed) = last_run::failure(workbook, &lab.name, &test)?
         && failed.seed.is_some()
         && !has_options
