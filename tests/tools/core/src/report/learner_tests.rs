@@ -280,7 +280,7 @@ fn run(program: Result<(Package, Built), String>, code: Code) -> Result<Outcome,
         Ok(program) => program,
         Err(reason) => return Ok(Outcome::NotBuilt(reason)),
     };
-    let Some(program) = built.programs.get("mine") else {
+    let Some(program) = built.program("mine") else {
         return Ok(Outcome::NotBuilt(built.first_error()));
     };
 
