@@ -169,6 +169,10 @@ fn what_clients_open_with_is_answered() {
             Frame::Array(vec![text("save"), text("")]),
         ),
         (
+            "CONFIG GET sav*",
+            Frame::Array(vec![text("save"), text("")]),
+        ),
+        (
             "CONFIG GET appendonly",
             Frame::Array(vec![text("appendonly"), text("no")]),
         ),
