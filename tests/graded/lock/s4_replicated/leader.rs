@@ -272,7 +272,7 @@ fn a_lock_is_free_a_ttl_after_its_last_renewal() {
             w.run_for(TTL * 3);
             w.crash(A);
             w.run_for(longest(TTL) + ms(50));
-            takes(w, B, "A crashed more than a TTL after its last renewal");
+            takes(w, B, "A crashed more than a TTL ago");
         });
     });
 }
