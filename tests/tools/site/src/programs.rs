@@ -124,6 +124,8 @@ fn wasm_flags(root: &Path) -> String {
     let remap = |dir: PathBuf| format!("--remap-path-prefix={}=", dir.display());
     let mut flags: Vec<String> = dirs.into_iter().flatten().map(remap).collect();
     flags.push("-Cstrip=symbols".to_owned());
+    // Otherwise the linker pads every function index and address to five bytes.
+    flags.push("-Clink-arg=--compress-relocations".to_owned());
     flags.join(RUSTFLAGS_SEPARATOR)
 }
 
