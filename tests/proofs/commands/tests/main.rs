@@ -61,6 +61,7 @@ mod spoilers;
 mod stars;
 mod submissions;
 mod support;
+mod titles;
 mod unused_files;
 mod update;
 mod waiting;
