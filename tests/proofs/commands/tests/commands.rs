@@ -75,19 +75,7 @@ fn next_and_goto_move_the_current_stage() {
     copy.lab("next")
         .ends_with(0)
         .has("now at toy 2: Largest · book/src/toy/2-own.md · labs/toy/src/lib.rs");
-    // A title is shown in place of a name that reads badly; commands take both.
-    copy.lab("test")
-        .ends_with(0)
-        .has("toy 2")
-        .has("ok          an_empty_lists_largest_is_missing");
-    for name in [
-        "nothing_has_no_largest",
-        "an_empty_lists_largest_is_missing",
-    ] {
-        copy.lab(&format!("test toy {name}"))
-            .ends_with(0)
-            .has("1 test: 1 passed");
-    }
+    copy.lab("test").ends_with(0).has("toy 2");
     copy.lab("goto toy 1").ends_with(0);
     copy.lab("next").ends_with(0).has("now at nasty 1");
     copy.lab("goto toy sum").ends_with(0).has("now at toy 1");

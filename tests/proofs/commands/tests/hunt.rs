@@ -67,6 +67,9 @@ fn a_hunt_asks_first_until_its_stages_are_done() {
 #[test]
 fn only_the_behaviour_gives_the_bug_away() {
     let copy = with_hunts(Copy::of_the_workbook("hunt_hides"));
+    let name = "name = \"a_three_in_front_changes_nothing\"";
+    let with_title = format!("{name}, title = \"A leading three\"");
+    copy.edit("tests/graded/toy/lab.toml", name, &with_title);
     copy.edit(PAGE, "let wrong = ", "let   wrong=");
     for file in [PAGE, "solutions/toy/src/lib.rs"] {
         copy.write(file, &copy.read(file).replace('\n', "\r\n"));
@@ -87,6 +90,8 @@ fn only_the_behaviour_gives_the_bug_away() {
         "T1",
         "first number",
         "in_front",
+        "leading",
+        "fn test_",
         "does_not_matter",
         "s1_sum.rs",
         "warning",
@@ -96,6 +101,9 @@ fn only_the_behaviour_gives_the_bug_away() {
     ] {
         assert!(!seen.contains(secret), "{secret} in {seen}");
     }
+    copy.lab("test odd-bill 1 a_leading_three")
+        .ends_with(2)
+        .has("has no test");
 }
 
 #[test]

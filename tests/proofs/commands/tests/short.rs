@@ -288,7 +288,8 @@ fn a_step_runs_a_borrowed_test_once_its_own_pass() {
     copy.lab("test")
         .ends_with(1)
         .has("5 tests: 4 passed, 1 failed")
-        .has("zero_adds_nothing")
+        .has("FAILED      Zero adds nothing")
+        .has("fn nothing_has_no_largest")
         .has(note);
     copy.lab("list").has("current  1  toy 1");
     copy.lab("replay").ends_with(1).has(note);

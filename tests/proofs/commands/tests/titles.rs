@@ -1,9 +1,20 @@
 //! Screens show a test's title as a sentence, and commands accept it. Reports and stored files keep
 //! the names that instructors' scripts look for.
 
-use crate::support::Copy;
 use crate::support::class::Class;
+use crate::support::{Copy, Said};
+use lab_core::workbook::Workbook;
+use lab_core::workbook::manifest::{Stage, Test};
+use lab_core::workbook::points::Points;
+use lab_core::workbook::verdict::{StageResult, TestResult, Verdict, as_name};
 use serde_json::Value;
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+const MANIFEST: &str = "tests/graded/toy/lab.toml";
+const LIB: &str = "labs/toy/src/lib.rs";
 
 const NAME: &str = "nothing_has_no_largest";
 const TITLE: &str = "An empty list's largest is missing";
@@ -19,11 +30,7 @@ fn with_titled_star(name: &str) -> Copy {
     let copy = Copy::solved(name);
     let stars = r#"stars = [{ name = "ten_ones", title = "A list's ones add up", invariant = "T-I1", kind = "unit" }]"#;
     let hints = "hints = [\"Add them.\"";
-    copy.edit(
-        "tests/graded/toy/lab.toml",
-        hints,
-        &format!("{stars}\n{hints}"),
-    );
+    copy.edit(MANIFEST, hints, &format!("{stars}\n{hints}"));
 
     let file = "tests/graded/toy/s1_sum.rs";
     let test = r#"#[test] fn ten_ones() { grade("T-I1", |t| t.check(toy::sum(&[1; 10]) == 10, "ones")); }"#;
@@ -72,4 +79,231 @@ fn an_instructors_reports_keep_their_names() {
     let feedback = read("feedback.html");
     let expected = "<strong>an empty lists largest is missing</strong>";
     assert!(feedback.contains(expected), "{feedback}");
+}
+
+fn add_title(copy: &Copy, name: &str, title: &str) {
+    let name = format!("name = \"{name}\"");
+    copy.edit(MANIFEST, &name, &format!("{name}, title = \"{title}\""));
+}
+
+/// Runs `command` with `title` as one more argument, as a shell would pass it from between quotes.
+fn run_with_title(copy: &Copy, command: &str, title: &str) -> Said {
+    Said::of(copy.command(command).arg(title).output().unwrap())
+}
+
+#[test]
+fn a_failure_shows_its_title_and_its_function() {
+    let copy = Copy::solved("titles_failure");
+    add_title(&copy, "the_order_does_not_matter", "Any order works");
+    let wrong_for_12 = "add(total, *number)) + u64::from(numbers.first() == Some(&12))";
+    copy.edit(LIB, "add(total, *number))", wrong_for_12);
+    copy.write(LIB, &with_bug(&copy.read(LIB)));
+
+    copy.lab("test toy 1")
+        .ends_with(1)
+        .has("FAILED      Any order works")
+        .has("cargo lab replay toy the_order_does_not_matter\n");
+    // This test has no run to replay.
+    copy.lab("test toy 2")
+        .ends_with(1)
+        .has("ok          the_largest_is_found\n")
+        .has(&format!("FAILED      {TITLE}"))
+        .has(&format!(" fn {NAME}\n"));
+    run_with_title(&copy, "replay toy", "Any order works")
+        .ends_with(1)
+        .has("BROKEN");
+}
+
+#[test]
+fn a_star_is_listed_under_its_title() {
+    let copy = with_titled_star("titles_star");
+    copy.lab("test toy 1")
+        .ends_with(0)
+        .has("★           A list's ones add up");
+    copy.lab("list").has("★ A list's ones add up");
+}
+
+#[test]
+fn commands_accept_a_title_however_it_was_copied() {
+    let copy = Copy::solved("titles_commands");
+    let wrapped = "An empty list's\n                largest is missing";
+    for word in [
+        NAME,
+        TITLE,
+        SNAKE_CASE_TITLE,
+        wrapped,
+        "An empty list's la…",
+    ] {
+        run_with_title(&copy, "test toy", word)
+            .ends_with(0)
+            .has("1 test: 1 passed")
+            .has(TITLE);
+    }
+    // The replay page makes a sentence of a name that has no title.
+    run_with_title(&copy, "test toy 2", "The largest is found")
+        .ends_with(0)
+        .has("ok          the_largest_is_found");
+    run_with_title(&copy, "test toy 2", "An empty list")
+        .ends_with(2)
+        .has("has no test");
+
+    add_title(&copy, "the_largest_is_found", "An empty list's lack");
+    for command in ["test toy", "test toy 2", "replay toy 2"] {
+        run_with_title(&copy, command, "An empty list's la…")
+            .ends_with(2)
+            .has(&format!("one of these names: the_largest_is_found, {NAME}"));
+    }
+}
+
+#[test]
+fn the_stage_decides_between_tests_with_the_same_title() {
+    let copy = Copy::solved("titles_shared");
+    add_title(&copy, "two_and_two_are_four", TITLE);
+    copy.write(LIB, &with_bug(&copy.read(LIB)));
+    for command in ["test", "replay"] {
+        run_with_title(&copy, &format!("{command} toy 1"), TITLE).ends_with(0);
+        run_with_title(&copy, &format!("{command} toy 2"), TITLE).ends_with(1);
+    }
+}
+
+#[test]
+fn a_handout_with_fewer_hints_keeps_each_title_with_its_name() {
+    let copy = Copy::of_the_workbook("titles_handout");
+    let root = copy.root.with_file_name("titles_handout_out");
+    if root.exists() {
+        fs::remove_dir_all(&root).unwrap();
+    }
+    copy.lab("course handout ../titles_handout_out toy --hints 1")
+        .ends_with(0);
+
+    // Such a handout's manifest is rewritten, with a paragraph for each test.
+    let manifest = Copy { root }.read(MANIFEST);
+    let entry = manifest.split("\n\n").find(|entry| entry.contains(TITLE));
+    let names: Vec<&str> = entry
+        .unwrap()
+        .lines()
+        .filter(|line| line.starts_with("name = "))
+        .collect();
+    assert_eq!(names, [format!("name = \"{NAME}\"")]);
+}
+
+/// Returns the real workbook, with the short course's extra and borrowed tests in their stages.
+fn workbook() -> Workbook {
+    let mut workbook =
+        Workbook::at(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")).unwrap();
+    let steps = lab_core::short::steps(&workbook.root).unwrap();
+    for lab in &mut workbook.labs {
+        for step in &steps {
+            lab.add_extra_tests(step);
+        }
+    }
+    workbook
+}
+
+fn all_tests(workbook: &Workbook) -> impl Iterator<Item = &Test> {
+    let stages = workbook.labs.iter().flat_map(|lab| &lab.stages);
+    stages.flat_map(Stage::all_tests)
+}
+
+/// Returns the path and the text of each file in git that matches one of the `patterns`.
+fn read_tracked(workbook: &Workbook, patterns: &[&str]) -> Vec<(String, String)> {
+    let mut git = Command::new("git");
+    git.current_dir(&workbook.root)
+        .arg("ls-files")
+        .args(patterns);
+    let paths = String::from_utf8(git.output().unwrap().stdout).unwrap();
+    assert!(!paths.is_empty(), "git lists no files for {patterns:?}");
+
+    let read = |path: &str| fs::read_to_string(workbook.root.join(path)).unwrap();
+    paths
+        .lines()
+        .map(|path| (path.into(), read(path)))
+        .collect()
+}
+
+#[test]
+fn a_search_for_a_title_finds_a_line_with_the_functions_name() {
+    let workbook = workbook();
+    let files = read_tracked(&workbook, &["tests/graded/*.toml"]);
+    let lines: Vec<&str> = files.iter().flat_map(|(_, text)| text.lines()).collect();
+
+    for test in all_tests(&workbook) {
+        let Some(title) = &test.title else { continue };
+        let has_both = |line: &&str| line.contains(title) && line.contains(&test.name);
+        assert!(
+            lines.iter().any(has_both),
+            "put `{}` and \"{title}\" on one line, without escapes",
+            test.name
+        );
+    }
+}
+
+#[test]
+fn no_page_or_hint_cites_a_title_in_snake_case() {
+    let workbook = workbook();
+    let mut made_up = BTreeSet::new();
+    for test in all_tests(&workbook) {
+        made_up.extend(
+            test.title
+                .iter()
+                .chain(&test.aliases)
+                .map(|title| as_name(title)),
+        );
+    }
+    for test in all_tests(&workbook) {
+        made_up.remove(&test.name);
+    }
+
+    let mut found = Vec::new();
+    for (path, text) in read_tracked(&workbook, &["*.md", "tests/graded/*.toml"]) {
+        let lines = text.lines().filter(|line| !line.contains("aliases = "));
+        let words = lines.flat_map(|line| line.split(|c: char| !c.is_alphanumeric() && c != '_'));
+        for word in words.filter(|word| made_up.contains(*word)) {
+            found.push(format!("{path}: {word}"));
+        }
+    }
+    assert!(
+        found.is_empty(),
+        "use the title or the function's name: {found:#?}"
+    );
+}
+
+#[test]
+fn a_first_screen_has_one_row_for_the_title_and_the_function() {
+    let workbook = workbook();
+    let mut with_function = 0;
+    for lab in &workbook.labs {
+        for stage in &lab.stages {
+            for test in stage.all_tests() {
+                let Some(title) = &test.title else { continue };
+                let none = Points::default();
+                let failure = TestResult {
+                    title: Some(title.clone()),
+                    ..TestResult::blank(&test.name, "", none, Verdict::Failed, "wrong".into())
+                };
+                let result = StageResult {
+                    stage: stage.number(),
+                    title: stage.title.clone(),
+                    points: none,
+                    max: none,
+                    hints_used: 0,
+                    tests: vec![failure],
+                    stars: Vec::new(),
+                };
+
+                let screen = lab_learn::failure_screen(lab, stage, &result, &result.tests[0]);
+                let mut expected = format!("  FAILED {title}");
+                let function = format!("   fn {}", test.name);
+                if expected.len() + function.len() <= 80 {
+                    expected += &function;
+                    with_function += 1;
+                }
+                assert!(
+                    screen.contains(&format!("\n{expected}\n    wrong\n")),
+                    "{screen}"
+                );
+            }
+        }
+    }
+    assert!(with_function > 0);
 }

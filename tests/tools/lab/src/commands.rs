@@ -126,7 +126,8 @@ pub static COMMANDS: &[Command] = &[
         words: "[LAB [STAGE [TEST]]]",
         program: Program::Learn,
         summary: "run the graded tests once; --mine runs your own tests",
-        details: "Without a lab, it tests the current stage. Example: cargo lab test lock 3",
+        details: "Without a lab, it tests the current stage. Example: cargo lab test lock 3\n\
+                  TEST is the name of a test's function, or its title in quotes.",
         options: &[
             (
                 "mine",

@@ -86,7 +86,9 @@ fn star_lines(progress: &Progress, lab: &Lab, stage: &Stage) -> String {
         let label = if designs.any(|costs| costs.contains_key(&name)) {
             format!("beats our designs: {}", name.trim_end_matches(", ms"))
         } else {
-            name
+            // Saved progress has a test's title without its capitals and punctuation.
+            let star = stage.stars.iter().find(|star| star.is_called(&name));
+            star.and_then(|star| star.title.clone()).unwrap_or(name)
         };
         text += &format!("{:15}★ {}\n", "", style::visible(&label));
     }

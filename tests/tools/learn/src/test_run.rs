@@ -63,6 +63,7 @@ pub fn select<'w>(workbook: &'w Workbook, words: &[String]) -> Result<Selection<
 }
 
 fn find_test<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Error> {
+    reject_ambiguous(word, stage.all_tests())?;
     stage
         .all_tests()
         .find(|test| test.is_called(word))
@@ -79,6 +80,7 @@ fn find_test<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Er
 }
 
 fn stage_with_test<'l>(lab: &'l Lab, name: &str) -> Result<&'l Stage, Error> {
+    reject_ambiguous(name, lab.stages.iter().flat_map(Stage::all_tests))?;
     let has_test = |stage: &&Stage| stage.all_tests().any(|test| test.is_called(name));
     lab.stages.iter().find(has_test).ok_or_else(|| {
         let slugs = lab.stages.iter().map(|stage| &stage.slug);
@@ -91,6 +93,21 @@ fn stage_with_test<'l>(lab: &'l Lab, name: &str) -> Result<&'l Stage, Error> {
             lab.why_missing()
         ))
     })
+}
+
+/// Fails if `word` was cut off by the screen, and what's left of it matches several `tests`.
+fn reject_ambiguous<'l>(word: &str, tests: impl Iterator<Item = &'l Test>) -> Result<(), Error> {
+    let names: Vec<&str> = tests
+        .filter(|test| test.is_called(word))
+        .map(|test| &*test.name)
+        .collect();
+    if word.ends_with('…') && names.len() > 1 {
+        return Err(Error::Usage(format!(
+            "`{word}` could mean several tests; use one of these names: {}",
+            names.join(", ")
+        )));
+    }
+    Ok(())
 }
 
 /// Builds and runs the selected tests, and saves the results unless [`Settings::is_partial`]. A

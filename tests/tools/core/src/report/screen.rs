@@ -1,8 +1,8 @@
 //! Formats test results for the terminal.
 //!
 //! [`stage`] is the main entry point. It formats a [`heading`], followed by one row per test with
-//! its verdict, its name and a short note. Below a failed test come the message, the command that
-//! replays it, and what it printed. A "to-do" is a test that ran into a `todo!`.
+//! its verdict, its title or name, and a short note. Below a failed test come the message, the
+//! command that replays it, and what it printed. A "to-do" is a test that ran into a `todo!`.
 
 use crate::console;
 use crate::limits::Enforced;
@@ -145,7 +145,11 @@ fn format_entry(tests: &[TestResult], index: usize, width: usize) -> String {
     });
     match same_failure {
         Some(first) if test.explanation.is_none() => {
-            format_test_row(test, width, &format!("like {}", first.display_name()))
+            let note = match &first.title {
+                Some(title) => format!("like \"{title}\""),
+                None => format!("like {}", first.name),
+            };
+            format_test_row(test, width, &note)
         }
         _ => format_row_with_details(test, width),
     }
@@ -242,9 +246,9 @@ fn format_row(test: &TestResult, color: Color, label: &str, width: usize, note: 
     let name = match test.verdict {
         // Try to keep a to-do on one line.
         Verdict::Todo if room >= MIN_TRUNCATED_NAME_WIDTH => {
-            console::truncate(&test.display_name(), room)
+            console::truncate(test.display_name(), room)
         }
-        _ => test.display_name(),
+        _ => test.display_name().to_string(),
     };
     let width = width.min(room);
     let line = format!("    {label}  {name:<width$}{GAP}{note}");
@@ -342,7 +346,8 @@ pub fn verdict(test: &TestResult) -> String {
 }
 
 /// Returns a line such as `seed 7, reduced to 1 fault from 9 · cargo lab replay …`. Either half may
-/// be missing.
+/// be missing. The command has the name of the test's function, so if there's nothing to replay,
+/// that name takes its place.
 fn how_to_replay(test: &TestResult) -> String {
     let mut parts = Vec::new();
     // A multiline message already lists its faults, and they don't matter for nondeterminism.
@@ -360,10 +365,7 @@ fn how_to_replay(test: &TestResult) -> String {
         });
     }
 
-    // Use the name that the reader sees in the row above. `replay` accepts both.
-    if let Some(command) = &test.replay {
-        parts.push(command.replace(&test.name, &test.display_name()));
-    }
+    parts.extend(test.replay.clone().or_else(|| test.function_label()));
     parts.join(" · ")
 }
 

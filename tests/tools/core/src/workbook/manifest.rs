@@ -165,7 +165,7 @@ pub struct Test {
     /// The test's ID in saved progress, reports and commands. It stays the same across releases,
     /// but a hunt replaces it with a numbered name.
     pub name: String,
-    /// What to display instead, if the name reads badly.
+    /// A sentence to display instead, if the name reads badly.
     #[serde(default)]
     pub title: Option<String>,
     /// More names that commands accept. A released title becomes one when it's reworded, because
@@ -196,14 +196,17 @@ impl Test {
         self.function.as_ref().unwrap_or(&self.name)
     }
 
-    /// Returns true if `word` on a command line refers to this test.
+    /// Returns true if `word` on a command line is this test's name, title or alias, ignoring case
+    /// and punctuation. A `word` that ends in `…` was cut off by the screen, so it only has to match
+    /// the beginning, and may match other tests too.
     pub fn is_called(&self, word: &str) -> bool {
-        self.name == word
-            || self.aliases.iter().any(|alias| alias == word)
-            || self
-                .title
-                .as_deref()
-                .is_some_and(|title| as_name(title) == word)
+        if let Some(start) = word.strip_suffix('…') {
+            return self.title.as_ref().unwrap_or(&self.name).starts_with(start);
+        }
+
+        let word = as_name(word);
+        let mut names = self.title.iter().chain([&self.name]).chain(&self.aliases);
+        names.any(|name| as_name(name) == word)
     }
 
     /// Returns true for a test with `points = 0`, which only shows progress. That doesn't include

@@ -208,7 +208,7 @@ impl Progress {
                 .filter(|test| test.verdict == Verdict::Passed);
             stage
                 .honours
-                .extend(passed.map(|test| test.display_name().replace('_', " ")));
+                .extend(passed.map(|test| test.report_name().replace('_', " ")));
         }
     }
 

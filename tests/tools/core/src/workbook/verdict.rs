@@ -157,8 +157,22 @@ pub mod machine {
 }
 
 impl TestResult {
-    /// Returns the name to display, which commands also accept.
-    pub fn display_name(&self) -> String {
+    /// Returns what a screen calls the test: its title, or its name if it has none. Commands accept
+    /// either, but `cargo test` only knows the name.
+    pub fn display_name(&self) -> &str {
+        self.title.as_deref().unwrap_or(&self.name)
+    }
+
+    /// Returns a label such as `fn an_ended_lease_is_absent`, if a screen shows a title instead of
+    /// the function's name. A hunt's tests don't have titles, so it doesn't give theirs away.
+    pub fn function_label(&self) -> Option<String> {
+        self.title.is_some().then(|| format!("fn {}", self.name))
+    }
+
+    /// Returns the test's title in snake case, or its name if it has none. Gradescope's report, a
+    /// student's feedback and the stars in saved progress identify a test this way. Don't put it on
+    /// a screen, where it would look like the name of a function.
+    pub fn report_name(&self) -> String {
         self.title
             .as_deref()
             .map_or_else(|| self.name.clone(), as_name)
@@ -299,7 +313,7 @@ pub fn percent_after_hints(hints_used: u8) -> u64 {
     }
 }
 
-/// Converts a title to snake case, so that it can be typed in a command like a test's name.
+/// Converts a title to snake case: `A client's lock` becomes `a_clients_lock`.
 pub fn as_name(title: &str) -> String {
     let letters = title.replace('\'', "");
     let words: Vec<&str> = letters

@@ -30,7 +30,7 @@ pub fn render_gradescope(record: &Record) -> String {
     for stage in record.stage_results() {
         for (number, test) in (1..).zip(&stage.tests) {
             tests.push(json!({
-                "name": test.display_name(),
+                "name": test.report_name(),
                 "number": format!("{}.{number}", stage.stage),
                 "score": test.points,
                 "max_score": test.max,

@@ -43,8 +43,7 @@ pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<Comma
         "real" if named()?.lab.name == exercises::CHALLENGES => set_stage(words, named()?)?,
         "replay" if words.len() == 3 => {
             set_stage(words, named()?)?;
-            // The test's name already determines its stage.
-            words.remove(1);
+            drop_stage(words, named()?.lab);
         }
         "grade" | "explore" if words.len() == 2 => join_stage(words, named()?.lab),
         "real" | "bench" | "replay" => set_lab(words, named()?.whole_lab()),
@@ -88,6 +87,20 @@ fn set_stage_or_task(words: &mut Vec<String>, named: Named<'_>) -> Result<(), Er
 fn join_stage(words: &mut Vec<String>, lab: &Lab) {
     if let Some(stage) = names::find_stage(lab, &words[1]) {
         *words = vec![format!("{}/{}", lab.name, stage.slug)];
+    }
+}
+
+/// Turns `LAB STAGE TEST` into `LAB NAME`. Tests in different stages can have the same title, but a
+/// test's name determines its stage.
+fn drop_stage(words: &mut Vec<String>, lab: &Lab) {
+    let stage = lab.find_stage(&words.remove(1));
+    let tests: Vec<_> = stage
+        .into_iter()
+        .flat_map(Stage::all_tests)
+        .filter(|test| test.is_called(&words[1]))
+        .collect();
+    if let [test] = tests[..] {
+        words[1].clone_from(&test.name);
     }
 }
 

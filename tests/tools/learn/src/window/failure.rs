@@ -22,7 +22,13 @@ pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &
 
 fn add_verdict(layout: &mut Layout, test: &TestResult) {
     let status = paint(Color::Red, test.label());
-    layout.add_prose(Part::Top, &format!("  {status} {}\n", test.display_name()));
+    let heading = format!("  {status} {}", test.display_name());
+    // The function's name doesn't get a row of its own, because the steps to look at need them all.
+    let with_function = test
+        .function_label()
+        .map(|label| format!("{heading}   {}", paint(Color::Dim, &label)))
+        .filter(|line| layout.fits_one_row(line));
+    layout.add_prose(Part::Top, &with_function.unwrap_or(heading));
 
     let verdict = screen::verdict(test);
     // The lines after the first are a drawing, such as a history. In a panic or a failure without

@@ -149,6 +149,11 @@ impl Layout {
         self.parts.entry(part).or_default().extend(rows);
     }
 
+    /// Returns true if `line` would take only one row.
+    pub fn fits_one_row(&self, line: &str) -> bool {
+        style::without_colors(line).chars().count() <= self.width
+    }
+
     pub fn has(&self, part: Part) -> bool {
         self.parts.contains_key(&part)
     }
