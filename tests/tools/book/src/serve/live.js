@@ -206,7 +206,9 @@
   /** @param {Test} test */
   function renderTest(test) {
     const kind = test.verdict === 'passed' || test.verdict === 'todo' ? test.verdict : 'failed';
-    const details = [TraceRun.named(messageOf(test)), test.replay]
+    // A title stands in for the function's name, which the replay command would otherwise show.
+    const functionLabel = kind === 'failed' && test.title && `fn ${test.name}`;
+    const details = [TraceRun.named(messageOf(test)), test.replay || functionLabel || '']
       .filter((text) => text && kind !== 'passed')
       .map((text) => `<span>${esc(text)}</span>`)
       .join('');

@@ -50,6 +50,7 @@ export interface Chart {
 
 export interface Story {
   head: Trace & {
+    test?: string;
     faults?: { t: number; text: string }[];
     chosen?: Offer[];
     offers?: Offer[];

@@ -22,13 +22,13 @@ const lookAt = ({ look_at: pointers, advice }) => {
 };
 
 /**
- * Returns the run's title, including how the reader has changed the run.
+ * Returns the run's title, including the test's name and how the reader has changed the run.
  * @param {Story['head']} head
  */
-const fullTitle = ({ lab, title, replay }) => {
+const fullTitle = ({ lab, title, test, replay }) => {
   const without = replay?.without && `without fault ${replay.without}`;
   const takeover = replay?.from && `by hand after step ${replay.from}`;
-  return [lab, title, without, takeover].filter(Boolean).join(' · ');
+  return [lab, title, test, without, takeover].filter(Boolean).join(' · ');
 };
 
 /** @param {Story} story */
