@@ -111,14 +111,14 @@ export async function shortCourse(book) {
     const printed = await text();
     await page.emulateMedia({ media: null });
     for (const words of ['30 points', 'Every test stops', 'pub struct RequestVote']) must(printed.includes(words), `"${words}" is missing`);
-    assert.doesNotMatch(printed, /Step 5 of|filled in for you|View:/);
+    assert.doesNotMatch(printed, /Step 12 of|filled in for you|View:/);
   });
   await check('short: axe in five themes', () => accessible(page, THEMES, '.short-only, .short-switch, .lent'));
   await check('short: the runner changes the view, and the anchor stays in sight', async () => {
     await visit('raft/2-replication.html', '#task-24-answer-a-request');
     for (const isShort of [false, true]) {
       await runnerSays(isShort);
-      assert.equal(await page.getByText('Step 6 of 15').isVisible(), isShort);
+      assert.equal(await page.getByText('Step 13 of 15').isVisible(), isShort);
       must(await isInSight('#task-24-answer-a-request'), 'the anchor is lost');
     }
     must(!(await page.locator('.short-switch').isVisible()), 'the switch is still offered');

@@ -177,7 +177,7 @@ short_course() { # NAME STEPS-THAT-STAY-DONE LAB:LAST-STAGE…
   write_progress 99 "${@:3}"
   sed -i 's/"labs":/"short":/' .lab/progress.json
   said=$("$lab" update 2>&1) || fail "$1: update: $said"
-  [[ $said == *"New steps in the short course: 7 (raft 4), 14 (message-log 6), 15 (challenges 10)."* && $said != *"unfinished code"* ]] ||
+  [[ $said == *"New steps in the short course: 8 (message-log 6), 14 (raft 4), 15 (challenges 10)."* && $said != *"unfinished code"* ]] ||
     fail "$1: the update doesn't name exactly the new steps: $said"
   grep -q 'todo!("task 4.5")' labs/raft/src/read_index.rs && grep -q 'todo!("task 6.4")' labs/message-log/src/work.rs ||
     fail "$1: a new step's task isn't open"
