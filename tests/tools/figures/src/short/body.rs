@@ -180,7 +180,8 @@ impl<'t> Body<'t> {
         if let Some((index, file)) = section.signature() {
             text += &format!(
                 "{}\n\nThe function is in `{file}`. Its doc comment describes the finished \
-                 version, so leave that for later. ",
+                 version. If you spot what's missing here, leave it out anyway, and predict what \
+                 will go wrong. ",
                 section.lines[index]
             );
         }

@@ -109,8 +109,9 @@ impl<'w> Window<'w> {
         let instructions = self.short_course_step()?.obvious.get(number)?;
         let text = format!(
             "### Task {number}: try the obvious version first\n{instructions}\n\n\
-             Leave the doc comment for later, because it describes the finished version. Save, see \
-             what the tests say, and then read on in the book."
+             The doc comment describes the finished version. If you spot what's missing here, \
+             leave it out anyway, and predict what will go wrong. Save, see what the tests say, \
+             and then read on in the book."
         );
         Chapter::new(&text).task(number)
     }
