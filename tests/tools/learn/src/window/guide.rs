@@ -55,10 +55,14 @@ impl Window<'_> {
             return Ok(None);
         };
 
-        Ok(match self.task_to_fix(open) {
+        let mut task = match self.task_to_fix(open) {
             Some(earlier) => self.task(earlier),
             None => self.obvious_version(open).or_else(|| self.task(open)),
-        })
+        };
+        if let Some(task) = &mut task {
+            self.announce_next_task(task);
+        }
+        Ok(task)
     }
 
     /// Returns a warning if finishing `task` won't make any more tests pass, so that the learner

@@ -136,12 +136,15 @@ impl Window<'_> {
     /// Starts the screen that's shown while the tests run.
     pub(super) fn show_header(&mut self) -> Result<(), Error> {
         let header = self.new_screen()?;
-        let page = standing::page(self.lab, self.stage);
+        // The chapter's file gives away a step's bug, so we only name it if there's no book.
+        let read = if self.short_course_step().is_some() && self.server.is_some() {
+            String::new()
+        } else {
+            format!("  read      {}\n", standing::page(self.lab, self.stage))
+        };
         print_wrapped(&match &self.workbook.hunt {
             Some(hunt) => header + &texts::instructions(hunt),
-            None => {
-                format!("{header}  read      {page}\n  watching  save a file to run the tests\n")
-            }
+            None => format!("{header}{read}  watching  save a file to run the tests\n"),
         });
         Ok(())
     }

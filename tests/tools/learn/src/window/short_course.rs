@@ -103,6 +103,18 @@ impl<'w> Window<'w> {
         }
     }
 
+    /// Appends a note about the step's task after `task`, if it has one. Otherwise the learner might
+    /// look that task up in the chapter's file, which gives away the fix.
+    pub(super) fn announce_next_task(&self, task: &mut Task) {
+        if let Some(step) = self.short_course_step()
+            && let Some([_, next]) = step.tasks.windows(2).find(|pair| pair[0] == task.number)
+        {
+            task.add(&format!(
+                "We'll show you task {next} here once you've finished this one."
+            ));
+        }
+    }
+
     /// Returns the instructions for a task's obvious version. They replace the chapter's text,
     /// which gives away the fix.
     pub(super) fn obvious_version(&self, number: &str) -> Option<Task> {
