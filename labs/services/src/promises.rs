@@ -93,7 +93,7 @@ pub const ONE_BUYER: Promise = Promise {
 /// Stage 2.
 pub const PAID_SEAT: Promise = Promise {
     id: "H-I4 PaidSeat",
-    sentence: "Every sale has one charge, and every charge for a seat eventually has its sale. Before the capstone's stage 3, that relies on the buyer retrying an interrupted order.",
+    sentence: "Every sale has one charge, and every charge for a seat eventually has its sale. Unless the shop finishes interrupted orders by itself, that relies on the buyer retrying them.",
     counts: "sales",
 };
 /// Stage 3.
