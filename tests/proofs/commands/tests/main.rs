@@ -55,6 +55,7 @@ mod release;
 mod screens;
 mod shared_work;
 mod short;
+mod short_order;
 #[cfg(unix)]
 mod site;
 mod spoilers;

@@ -238,6 +238,36 @@ fn an_update_opens_a_new_step_and_keeps_the_finished_one() {
 }
 
 #[test]
+fn an_update_only_announces_a_new_order_if_steps_have_moved() {
+    let old = begun("short_moved");
+    let said = update(&old, "short_moved", &format!("{NEW_STEP}{COURSE}"));
+    assert!(!said.contains("new order"), "{said}");
+    let said = update(&old, "short_moved", &format!("{COURSE}{NEW_STEP}"));
+    assert!(said.contains("The short course has a new order"), "{said}");
+}
+
+#[test]
+fn a_finished_step_that_fails_again_keeps_the_course_from_being_finished() {
+    let copy = finished("short_regressed");
+    let course = format!("{COURSE}{NEW_STEP}");
+    copy.write("tests/graded/short-course.toml", &course);
+    copy.lab("short").ends_with(0);
+    copy.edit(LIB, "todo!(\"task 2.1\")", "numbers.iter().max().copied()");
+    copy.lab("test toy 2").ends_with(0);
+    copy.lab("list").has("2 of 2 steps done");
+
+    copy.edit(LIB, "right + left", "left + 0 * right");
+    copy.lab("test toy 1").ends_with(1);
+    copy.lab("list").has("step 2 of 2 · failing: step 1\n");
+    copy.lab("next").has("now at toy 1");
+    copy.lab("list").has("short course, step 1 of 2\n");
+
+    copy.edit(LIB, "left + 0 * right", "right + left");
+    copy.lab("test toy 1").ends_with(0);
+    copy.lab("next").has("You've finished the short course");
+}
+
+#[test]
 fn an_update_keeps_unfinished_code_when_it_drops_the_step() {
     let old = begun("short_dropped");
     old.edit(LIB, OWN_TODO, "left + 0 * right");
@@ -445,6 +475,7 @@ obvious."1.2" = "Return `left`."
         let mut shown = seat.wait_for(KEYS);
         seat.press(b'i');
         shown += &seat.wait_for("Add them all.");
+        shown += &seat.wait_for("We'll show you task 1.2 here once you've finished this one.");
         shown += &seat.wait_for(KEYS);
         assert!(!shown.contains("Task 1.2"), "{shown}");
 

@@ -194,13 +194,13 @@ fn test_step(view: &Workbook, lab: &Lab, stage: &Stage) -> Result<(), Error> {
 }
 
 /// Runs [`test_unchecked_steps`], and then moves to the first unfinished step, unless the current
-/// stage is already one.
+/// stage is a step that doesn't pass.
 pub fn go_to_open_step(view: &Workbook) -> Result<(&Lab, &Stage), Error> {
     test_unchecked_steps(view)?;
     let mut progress = standing::load(view)?;
     let (lab, stage) = standing::current(view, &progress)?;
     let is_open_step = standing::short_course_step(view, lab, stage).is_some()
-        && !progress.is_done(&lab.name, stage);
+        && !progress.is_passing(&lab.name, stage);
     if !is_open_step {
         // Without a chosen stage, `standing::current` picks the first unfinished one.
         progress.current = None;

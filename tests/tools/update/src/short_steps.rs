@@ -68,7 +68,23 @@ impl OldCourse {
             return Ok(String::new());
         }
         let view = read_short_view(root)?;
-        Ok(self.describe_new_steps(&view) + &self.describe_abandoned_work(&view))
+        Ok(self.describe_new_order(&view)
+            + &self.describe_new_steps(&view)
+            + &self.describe_abandoned_work(&view))
+    }
+
+    fn describe_new_order(&self, view: &Workbook) -> String {
+        let new_index = |old: &OldStep| {
+            view.steps
+                .iter()
+                .position(|new| is_same_stage(&old.step, new))
+        };
+        if self.steps.iter().filter_map(new_index).is_sorted() {
+            return String::new();
+        }
+        "The short course has a new order, which `cargo lab list` shows.\n\
+         You keep your code and your finished steps.\n"
+            .into()
     }
 
     fn describe_new_steps(&self, view: &Workbook) -> String {

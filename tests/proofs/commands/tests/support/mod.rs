@@ -28,6 +28,19 @@ impl Copy {
         copy
     }
 
+    /// A copy of the real labs, for commands that don't compile anything.
+    pub fn of_the_real_labs(name: &str) -> Copy {
+        let real = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+        let root = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+        if root.exists() {
+            fs::remove_dir_all(&root).unwrap();
+        }
+        for dir in ["labs", "solutions", "tests/graded"] {
+            copy(&real.join(dir), &root.join(dir));
+        }
+        Copy { root }
+    }
+
     /// The fixture, with its simulator compiled. A lab's build cannot be copied: cargo would watch the files of the original.
     fn built() -> Copy {
         let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/workbook");

@@ -242,6 +242,11 @@ impl Progress {
         self.is_done(lab, stage) && self.regressed_tests(lab, stage).is_empty()
     }
 
+    /// Returns true if the stage is done, but one of its graded tests didn't pass in its last run.
+    pub fn has_regressed(&self, lab: &str, stage: &Stage) -> bool {
+        self.is_done(lab, stage) && !self.is_passing(lab, stage)
+    }
+
     /// Returns the graded tests that have passed before, but didn't in their last run.
     pub fn regressed_tests(&self, lab: &str, stage: &Stage) -> Vec<String> {
         let mut red = self.stage(lab, stage.number()).red;

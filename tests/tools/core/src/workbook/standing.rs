@@ -39,9 +39,7 @@ pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
     let max: Points = workbook.labs.iter().map(Lab::points).sum();
 
     let failing: Vec<String> = stages()
-        .filter(|(lab, stage)| {
-            progress.is_done(&lab.name, stage) && !progress.is_passing(&lab.name, stage)
-        })
+        .filter(|(lab, stage)| progress.has_regressed(&lab.name, stage))
         .map(|(lab, stage)| format!("{} {}", lab.name, stage.number()))
         .collect();
     let failing = if failing.is_empty() {
@@ -57,17 +55,33 @@ pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
     )
 }
 
-/// Returns "short course, step 4 of 15". If the current stage isn't a step, or the course is
-/// finished, it counts the completed steps instead.
+/// Returns "short course, step 4 of 15", followed by any other steps that were done but are failing
+/// now. If the current stage isn't a step, or every step passes, it counts the passing steps.
 fn short_course_summary(workbook: &Workbook, progress: &Progress) -> String {
     let steps = short_course_stages(workbook);
     let total = workbook.steps.len();
-    let is_done = |(lab, stage): &&(&Lab, &Stage)| progress.is_done(&lab.name, stage);
-    let done = steps.iter().filter(is_done).count();
-    let position = current(workbook, progress).ok();
-    match position.and_then(|(lab, stage)| short_course_step(workbook, lab, stage)) {
-        Some((number, _)) if done < total => format!("short course, step {number} of {total}"),
-        _ => format!("short course, {done} of {total} steps done"),
+    let is_passing = |(lab, stage): &&(&Lab, &Stage)| progress.is_passing(&lab.name, stage);
+    let passing = steps.iter().filter(is_passing).count();
+    let current_step = current(workbook, progress)
+        .ok()
+        .and_then(|(lab, stage)| short_course_step(workbook, lab, stage))
+        .map(|(number, _)| number);
+    let summary = match current_step {
+        Some(number) if passing < total => format!("short course, step {number} of {total}"),
+        _ => format!("short course, {passing} of {total} steps done"),
+    };
+
+    let failing: Vec<String> = (1..)
+        .zip(steps)
+        .filter(|(number, (lab, stage))| {
+            current_step != Some(*number) && progress.has_regressed(&lab.name, stage)
+        })
+        .map(|(number, _)| number.to_string())
+        .collect();
+    match failing.as_slice() {
+        [] => summary,
+        [number] => format!("{summary} · failing: step {number}"),
+        numbers => format!("{summary} · failing: steps {}", numbers.join(", ")),
     }
 }
 
@@ -164,7 +178,32 @@ fn recommended_order<'w>(workbook: &'w Workbook, labs: &[&'w Lab]) -> Vec<(&'w L
 ///
 /// Someone who has only done the [`SHOP`] goes from its last stage to the first lab, because the
 /// labs after the shop assume the ones before it.
+///
+/// The short course has two more rules. Its challenge is the finale, so finishing a step only leads
+/// there if no earlier step is open. And once every step is done, this returns the first one that's
+/// failing now, which means that `None` stands for a finished course.
 pub fn following<'w>(
+    workbook: &'w Workbook,
+    progress: &Progress,
+    lab: &Lab,
+    stage: &Stage,
+) -> Option<(&'w Lab, &'w Stage)> {
+    let mut steps = short_course_stages(workbook).into_iter();
+    let Some(next) = next_unfinished(workbook, progress, lab, stage) else {
+        return steps.find(|(lab, stage)| progress.has_regressed(&lab.name, stage));
+    };
+
+    // Skipping an unfinished step has to go forward, or a learner who's stuck couldn't get past it.
+    let (next_lab, _) = next;
+    if next_lab.independent && progress.is_done(&lab.name, stage) {
+        let first_open = steps.find(|(lab, stage)| !progress.is_done(&lab.name, stage));
+        return first_open.or(Some(next));
+    }
+    Some(next)
+}
+
+/// Implements [`following`], apart from the short course's own rules.
+fn next_unfinished<'w>(
     workbook: &'w Workbook,
     progress: &Progress,
     lab: &Lab,

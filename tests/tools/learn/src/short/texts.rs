@@ -45,7 +45,7 @@ pub fn list(workbook: &Workbook, progress: &Progress, only: Option<&Lab>) -> Str
 }
 
 /// Returns a reminder about the first unfinished step, unless that's `next`. Either the learner
-/// skipped it, or an update added it.
+/// skipped it, or an update added or moved it.
 pub fn earlier_step_reminder(workbook: &Workbook, progress: &Progress, next: &Stage) -> String {
     let mut steps = (1..).zip(standing::short_course_stages(workbook));
     match steps.find(|(_, (lab, stage))| !progress.is_done(&lab.name, stage)) {
