@@ -1,5 +1,6 @@
 // The end of the short course: `cargo lab shop` runs the learner's servers, and says truthfully which of their functions it calls.
 // It changes the labs of the current folder, so `scripts/ending.sh` starts it in a clone.
+import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -8,10 +9,12 @@ import { cargo, until } from './programs.mjs';
 
 const LABS = ['lock', 'raft', 'hash-ring', 'cache', 'message-log', 'two-phase-commit'];
 const calls = fs.mkdtempSync(path.join(os.tmpdir(), 'ending-check-'));
-process.on('exit', () => fs.rmSync(calls, { recursive: true }));
+const programs = fs.mkdtempSync(path.join(os.tmpdir(), 'ending-check-'));
+process.on('exit', () => [calls, programs].forEach((dir) => fs.rmSync(dir, { recursive: true })));
 const read = (file) => fs.readFileSync(file, 'utf8');
 
-// Solves the learner's tasks so that each creates a file in `calls` when it runs. Returns the names of these files.
+// Solves the learner's tasks so that each creates a file in `calls` when it runs, and one in `programs` that's named after its
+// executable. Returns the names of the files in `calls`.
 async function solve(lab) {
   const files = fs.readdirSync(`labs/${lab}/src`, { recursive: true }).filter((name) => name.endsWith('.rs')).map((name) => `labs/${lab}/src/${name}`);
   const tasks = files.flatMap((file) => [...read(file).matchAll(/(fn (\w+)[^{]*\{)\s*todo!\("task/g)].map(([, head, name]) => ({ file, head, name })));
@@ -20,7 +23,10 @@ async function solve(lab) {
     const parts = read(file).split(head);
     must(parts.length === 2, `${file} does not have exactly one ${head}`);
     // Only once, because a write in each call would slow the sale down.
-    const trace = `static TRACE: std::sync::Once = std::sync::Once::new(); TRACE.call_once(|| std::fs::write("${calls}/${lab} ${name}", "").unwrap());`;
+    const trace = `static TRACE: std::sync::Once = std::sync::Once::new(); TRACE.call_once(|| {
+      std::fs::write("${calls}/${lab} ${name}", "").unwrap();
+      std::fs::write(std::path::Path::new("${programs}").join(std::env::current_exe().unwrap().file_name().unwrap()), "").unwrap();
+    });`;
     fs.writeFileSync(file, parts.join(head + trace));
   }
   return tasks.map(({ name }) => `${lab} ${name}`);
@@ -54,9 +60,11 @@ async function visit(then) {
   await then?.(page);
   const items = await page.locator('#functions li').evaluateAll((all) => all.map((item) => item.innerHTML));
   const lines = items.map((html) => html.replace(/<\/?code>/g, '`'));
+  const heading = await page.locator('#about').textContent();
+  const cards = await page.locator('.process .job').allTextContents();
   await done(page);
   shop.child.kill('SIGINT');
-  return { leader, lines, terminal: await shop.ends(130, 'kill the leader', 'cargo lab short --leave') };
+  return { leader, lines, heading, cards, terminal: await shop.ends(130, 'kill the leader', 'cargo lab short --leave') };
 }
 
 // A coordinator that stops in a sale leaves the banks in doubt, and a restart runs each server's recovery.
@@ -78,14 +86,14 @@ for (const lab of LABS) functions.push(...(await solve(lab)));
 await check('while a step of Raft is open, our Raft runs, and the learner gets no credit for the election', async () => {
   pass(['rpc', 'lock']);
   const { leader, terminal } = await visit();
-  must(['`cargo lab test raft`', 'raft: Using our server', 'lock: Using your server', "haven't finished"].every((text) => terminal.includes(text)), terminal);
+  must(['`cargo lab test raft`', 'raft: Using our server', 'lock: Your `release`', "haven't finished"].every((text) => terminal.includes(text)), terminal);
   must(!leader.includes('Your'), leader);
   must(fs.readdirSync(calls).every((name) => name.startsWith('lock ')), `these have run: ${fs.readdirSync(calls)}`);
 });
 
 await check('at the end, the shop calls exactly the functions that it says it calls', async () => {
   pass(['rpc', 'challenges', ...LABS]);
-  const { leader, lines, terminal } = await visit(otherFaults);
+  const { leader, lines, heading, cards, terminal } = await visit(otherFaults);
   must(leader.includes('Your own voting code') && terminal.includes("You've finished"), `${leader}\n${terminal}`);
   const said = lines.flatMap((line) => {
     const [, lab, text] = /^(\S+): (.*)/.exec(line);
@@ -97,6 +105,13 @@ await check('at the end, the shop calls exactly the functions that it says it ca
   const seen = functions.map((name) => `${name}: ${fs.existsSync(path.join(calls, name))}`);
   const only = (these, others) => these.filter((one) => !others.includes(one)).join(', ');
   must(!only(said, seen) && !only(seen, said), `only said: ${only(said, seen)}\nonly seen: ${only(seen, said)}`);
+
+  const labsThatRan = new Set(fs.readdirSync(calls).map((name) => name.split(' ')[0]));
+  assert.deepEqual(new Set(/with your code for: (.*)\.$/.exec(heading)[1].split(', ')), labsThatRan);
+  const credited = cards.flatMap((text) => /^your (\S+)/.exec(text)?.[1] ?? []);
+  // The balancer's card calls it a proxy.
+  const executables = credited.map((name) => `${name === 'proxy' ? 'balance' : name}-lab`);
+  assert.deepEqual(new Set(executables), new Set(fs.readdirSync(programs)));
 });
 
 await finish();

@@ -15,7 +15,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 const USAGE: &str = "usage: real shop [--solution] [--stages N] [--mine LAB]… [--port N] [--open] \
-                     [--greeting TEXT] [--functions TEXT] [--farewell TEXT]";
+                     [--greeting TEXT] [--functions TEXT] [--farewell TEXT] [--uncredited PROCESS]…";
 /// The capstone has this many stages.
 const STAGES: u32 = 6;
 /// The stage that brings the cached list of seats.
@@ -26,6 +26,8 @@ struct Options {
     /// The number of finished stages. The background work of later stages is off.
     stages: u32,
     mine: Vec<String>,
+    /// The processes of the labs in `mine` that never call a function that the learner wrote.
+    uncredited: Vec<String>,
     port: u16,
     open: bool,
     /// Replaces [`Options::about`] in the terminal.
@@ -42,6 +44,7 @@ impl Options {
             solution: false,
             stages: STAGES,
             mine: Vec::new(),
+            uncredited: Vec::new(),
             port: 4200,
             open: false,
             greeting: None,
@@ -57,6 +60,7 @@ impl Options {
                 "--stages" => options.stages = words.next()?.parse().ok()?,
                 "--port" => options.port = words.next()?.parse().ok()?,
                 "--mine" => options.mine.push(words.next().filter(has_server)?.clone()),
+                "--uncredited" => options.uncredited.push(words.next()?.clone()),
                 "--greeting" => options.greeting = Some(words.next()?.clone()),
                 "--functions" => {
                     options.functions = words.next()?.lines().map(Into::into).collect()
@@ -84,7 +88,9 @@ impl Options {
             STAGES.. => "Your shop".into(),
             done => format!("Your shop, with {done} of {STAGES} stages done,"),
         };
-        match self.mine.join(", ") {
+        let mut credited = self.mine.clone();
+        credited.retain(|lab| !self.credited_processes(lab).is_empty());
+        match credited.join(", ") {
             labs if labs.is_empty() => format!("{shop} runs on the workbook's servers."),
             labs => format!("{shop} runs on the workbook's servers, with your code for: {labs}."),
         }
@@ -92,7 +98,14 @@ impl Options {
 
     /// The processes that run the learner's code.
     fn own_processes(&self) -> Vec<&'static str> {
-        let of_lab = |lab: &String| match lab.as_str() {
+        let of_lab = |lab: &String| self.credited_processes(lab);
+        let shops = SHOPS.into_iter().filter(|_| !self.solution);
+        self.mine.iter().flat_map(of_lab).chain(shops).collect()
+    }
+
+    /// The processes of a lab in `mine`, without the uncredited ones.
+    fn credited_processes(&self, lab: &str) -> Vec<&'static str> {
+        let mut processes: Vec<&'static str> = match lab {
             "raft" => STORES.into(),
             "two-phase-commit" => vec!["ledger", "bank-buyers", "bank-shop"],
             "lock" => vec!["locks"],
@@ -100,8 +113,8 @@ impl Options {
             "cache" => vec!["cache"],
             _ => vec!["registry", "balance"],
         };
-        let shops = SHOPS.into_iter().filter(|_| !self.solution);
-        self.mine.iter().flat_map(of_lab).chain(shops).collect()
+        processes.retain(|name| !self.uncredited.iter().any(|other| other == name));
+        processes
     }
 }
 

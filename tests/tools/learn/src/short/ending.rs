@@ -6,6 +6,7 @@ use super::texts;
 use lab::style::{Color, paint};
 use lab::wrap;
 use lab_core::report::readable::wrap_to_terminal;
+use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, standing};
 
@@ -32,9 +33,17 @@ const FUNCTIONS_BY_LAB: [(&str, &str); 6] = [
     ),
     (
         "cache",
-        "The shop doesn't call `fill`, `delete` or `write`.",
+        "The shop doesn't call your `fill`, `delete` or `write`.",
     ),
-    ("message-log", "The shop doesn't call `to_commit`."),
+    ("message-log", "The shop doesn't call your `to_commit`."),
+];
+
+/// The shop's processes that don't call any function from the course's steps, each after its lab.
+/// `ending.mjs` checks this too.
+const UNCREDITED_PROCESSES: [(&str, &str); 3] = [
+    ("hash-ring", "registry"),
+    ("cache", "cache"),
+    ("message-log", "log"),
 ];
 
 /// Returns a warning about the steps that keep the shop from using the learner's servers, or an
@@ -84,10 +93,18 @@ pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
             Some(index) => format!("Using our server, because step {} doesn't pass.", index + 1),
             None => {
                 arguments.extend(["--mine".into(), name.into()]);
-                format!("Using your server. {calls}")
+                calls.to_string()
             }
         };
         functions += &format!("{name}: {text}\n");
+    }
+
+    for (name, process) in UNCREDITED_PROCESSES {
+        // If we haven't filled anything in, the learner wrote the lab's other tasks too.
+        let has_our_code = |lab: &Lab| lab.name == name && !lab.lent.is_empty();
+        if workbook.labs.iter().any(has_our_code) {
+            arguments.extend(["--uncredited".into(), process.into()]);
+        }
     }
 
     let instructions = paint(
@@ -98,7 +115,7 @@ pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
     let greeting = format!("\nOur ticket shop is open.\n\n{list}\n{instructions}");
     let is_finished = steps
         .iter()
-        .all(|(lab, stage)| progress.is_done(&lab.name, stage));
+        .all(|(lab, stage)| progress.is_passing(&lab.name, stage));
 
     arguments.extend(["--greeting".into(), wrap_to_terminal(&greeting)]);
     arguments.extend(["--functions".into(), functions]);
