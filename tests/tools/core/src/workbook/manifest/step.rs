@@ -28,7 +28,8 @@ pub struct Step {
     /// Tests from later stages that this step also runs.
     #[serde(default)]
     pub borrows: BTreeMap<String, Borrowed>,
-    /// The tests in the stage's own program that no `lab.toml` lists, and that only this step runs.
+    /// Further tests in the stage's own program that this step requires. Each is either one of the
+    /// stage's stars, or a test that no `lab.toml` lists.
     #[serde(default)]
     pub extra: Vec<String>,
     /// Replaces the stage's first hint, if that mentions lent tasks.
