@@ -1,6 +1,6 @@
 //! Head Count: each passage counts once at every door, and no door waits for another.
 
-use crate::support::head_count::{Convergence, DOORS, Offline, Promises};
+use crate::support::head_count::{Convergence, DOORS, MonotonicReads, Offline, Promises};
 use crate::support::head_count::{Sensors, search, with_sensors};
 use crate::support::{Failing, disturb, episodes, interrupt, restart, sit_out};
 use crate::support::{beside_crashes, beside_scenes, crashing, lossy, under};
@@ -9,7 +9,7 @@ use challenges::given::head_count::Op;
 use challenges::head_count::Door;
 use node::Addr;
 use sim::judge::{Counts, Progress, Story};
-use sim::{After, Checker, Faults, Map, Scenario, Step, Strike, Violation, grade, ms};
+use sim::{After, Checker, Faults, Map, Scenario, Step, Strike, Violation, grade, ms, star};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 const SENSORS: Sensors = Sensors { think_ms: 400, reads: 0.3, repeats: 0.2, changes: &[1, 1, -1] };
@@ -92,6 +92,18 @@ pub fn head_count_stays_within_the_budget() {
     });
 }
 
+#[test]
+pub fn head_count_never_falls_back_to_an_old_count() {
+    star("MonotonicReads", |t| {
+        let promises = (Promises, MonotonicReads::default());
+        let long = [with_sensors(SENSORS).lasting(ms(6_000), ms(100)).asking_after_faults(ms(0))];
+        t.stories(&long, promises.clone(), &[|story| overtaken(story, 1)], 4_000);
+        t.stories(&long, promises.clone(), &[|story| overtaken(story, -1)], 4_000);
+        let arrivals = Sensors { think_ms: 60, reads: 0.7, changes: &[1], ..SENSORS };
+        t.judge(&hall(arrivals, lossy()), promises, 12);
+    });
+}
+
 /// A few people pass while faults happen. Nobody passes afterward, because a later update could
 /// make up for a lost one.
 fn few_people(story: &mut Story<Door>, failing: Failing) {
@@ -139,4 +151,36 @@ fn old_news(story: &mut Story<Door>) {
     story.release();
     story.wait_until(ms(2_400));
     story.wake_clients();
+}
+
+/// Two people pass in the same direction, and the news of the second overtakes that of the first.
+/// The other doors are read just before and after the old news arrives, because the next update
+/// would cover up the damage.
+fn overtaken(story: &mut Story<Door>, change: i64) {
+    let door = story.one_of(&DOORS);
+    let others = Vec::from_iter(DOORS.into_iter().filter(|other| *other != door));
+    let pass = |story: &mut Story<Door>, gap| {
+        story.ask(door.0 - 1, door, &|turn| Op::Pass { seq: turn.nth + 1, change });
+        story.wait_until(story.now() + gap);
+    };
+    let read_others = |story: &mut Story<Door>| {
+        for &other in &others {
+            story.ask(other.0 - 1, other, &|_| Op::Read);
+        }
+        story.wait_for(ms(200), &|story| others.iter().all(|other| story.is_idle(other.0 - 1)));
+    };
+
+    // The shortest gap gives the shortest replay. The longest is all the time that SameCount allows,
+    // so even the slowest design sends something.
+    for gap in [ms(150), ms(500), ms(2_000)] {
+        story.begin_episode();
+        story.hold(&[door], &others);
+        pass(story, gap);
+        story.stop_holding();
+        pass(story, gap);
+        read_others(story);
+        story.release();
+        story.wait_until(story.now() + ms(2));
+        read_others(story);
+    }
 }

@@ -3,7 +3,7 @@
 use super::support::empty_scenario;
 use challenges::given::head_count::{Config, Op, Ret};
 use challenges::head_count::Door;
-use node::Addr;
+use node::{Addr, OpId};
 use sim::judge::Search;
 #[allow(unused_imports)] // unless the learner has removed `Debug`
 use sim::scenario::WithoutDebug as _;
@@ -157,6 +157,39 @@ impl Checker<Door> for Promises {
                 Err(Violation::new("FittingAnswer", text).at([call.node]).about([id]))
             }
         }
+    }
+}
+
+/// MonotonicReads, for runs without crashes. A count doesn't say which passages it includes, so this
+/// only notices one that drops before anyone has left, or rises before anyone has entered.
+#[derive(Clone, PartialEq, Eq, Hash, Default)]
+pub struct MonotonicReads {
+    last_reads: Map<Addr, (OpId, i64)>,
+}
+
+impl Checker<Door> for MonotonicReads {
+    fn after(&mut self, step: &Step<'_, Door>) -> Result<(), Violation> {
+        let Event::Ret { id, ret: &Ret::Inside(count), .. } = step.event else {
+            return Ok(());
+        };
+        if step.calls().get(id.number() as usize).is_none_or(|call| call.gone) {
+            return Ok(());
+        }
+        let door = step.node;
+        let Some((earlier, before)) = self.last_reads.insert(door, (id, count)) else {
+            return Ok(());
+        };
+
+        let direction = count.cmp(&before) as i64;
+        let explains = |op| matches!(op, Op::Pass { change, .. } if change == direction);
+        if count == before || step.calls().iter().any(|call| explains(call.op)) {
+            return Ok(());
+        }
+        let verb = if count < before { "left" } else { "entered" };
+        let text = format!(
+            "{door} falls back from Inside({before}) to Inside({count}), although nobody has {verb}"
+        );
+        Err(Violation::new("MonotonicReads", text).at([door]).about([earlier, id]))
     }
 }
 
