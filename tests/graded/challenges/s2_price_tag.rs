@@ -9,7 +9,7 @@ use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lo
 use challenges::given::price_tag::{Item, Op};
 use node::Addr;
 use sim::judge::{Plot, Progress, Search, Story};
-use sim::{FaultKind, Faults, Test, grade, ms};
+use sim::{FaultKind, Faults, Test, grade, ms, star};
 use std::time::Duration;
 
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(3_000) };
@@ -97,10 +97,18 @@ pub fn price_tag_stays_within_the_budget() {
     });
 }
 
+#[test]
+pub fn price_tag_works_with_a_very_late_row() {
+    star("NoOldPrice", |t| {
+        let shop = with_items(SHOPPERS, 2, 2, 1_000).lasting(ms(4_500), ms(500));
+        t.stories(&[shop], Promises::default(), &[very_late_row], 10_000);
+    });
+}
+
 /// The number of shoppers in a story, three at each front. The next two clients are the managers of
 /// items 0 and 1.
 const SHOPPERS: u32 = 9;
-/// The longest that a story holds a message back. The chapter allows 900 ms.
+/// The longest that [`races`] holds a message back. Steps 2 and 3 allow 900 ms.
 const MOST_LATE: Duration = ms(890);
 
 /// Reads race with changes. In the end, a front or a link may be gone, and the other fronts must
@@ -130,6 +138,29 @@ fn races(story: &mut Story<Shop>, failing: Failing) {
     }
     story.wait_until(ms(3_000));
     story.wake_clients();
+}
+
+/// The `Row` with the old price only arrives after the change is `Done`, however long that takes.
+/// No recall gets through, so the reader has nothing but its own clock to tell that it's too late.
+fn very_late_row(story: &mut Story<Shop>) {
+    // Some designs wait out all leases after a start.
+    let start = story.one_of(&[0, 1_300]);
+    story.wait_until(ms(start));
+    let reader = story.one_of(&FRONTS);
+    let writer = FRONTS[reader.0 as usize % FRONTS.len()];
+    let race = Race { item: 0, reader, writer, failing: Failing::Network };
+
+    story.cut(&FRONTS, &[reader]);
+    story.hold(&[DATABASE], &[reader]);
+    race.read(story, reader);
+    story.wait(ms(6)..ms(20));
+    // A retried `Get` would fetch the new price, which could hide the old one.
+    story.cut(&[DATABASE], &[reader]);
+
+    race.change(story, race.item);
+    story.wait_for(ms(3_000), &|story| story.is_idle(SHOPPERS + race.item));
+    race.look_for_old_price(story);
+    story.recover();
 }
 
 /// One front fetches the old price at the last moment, while another front, or the same, changes
