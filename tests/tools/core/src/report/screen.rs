@@ -176,8 +176,7 @@ fn format_star_tests(result: &StageResult, width: usize) -> String {
     }
     if result.stars.iter().any(has_failed) {
         text += &wrap_to_terminal(
-            "    Star tests go beyond what the chapter promises. Failing one doesn't cost \
-             any points.\n",
+            "    Star tests are optional. Failing one doesn't cost any points.\n",
         );
     }
     text
