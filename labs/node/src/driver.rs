@@ -6,10 +6,12 @@
 
 mod files;
 mod origin;
+mod probe;
 
 pub use files::Files;
 pub(crate) use origin::record_origin;
 pub use origin::{Deed, Origin};
+pub use probe::{probe, take_probes};
 
 use crate::{Addr, Ctx, LocalTime, Node, OpId, WallTime};
 use std::ops::Range;

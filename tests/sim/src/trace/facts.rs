@@ -35,11 +35,17 @@ pub struct Facts {
     /// The keys that the run was given, if it replayed entire phases of a search. The trace itself
     /// has the keys of the equivalent schedule.
     pub phase_keys: Option<Vec<String>>,
-    /// The files with the tasks of the test's stage, such as `src/election.rs`. `cargo lab` adds
-    /// them.
+    /// The `file:line` of each probe that a handler passed. `cargo lab` puts one at the start of
+    /// each of the learner's functions. Only a detailed trace has these.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub probes: Vec<String>,
+    /// For each handler that passed any probes, its first event and their indices in `probes`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub passed_probes: Vec<(Kind, EventId, Vec<usize>)>,
+    /// The files with the tasks of the test's stage. Only releases up to 0.6 wrote this.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub task_files: Vec<String>,
-    /// The lab's files that have only provided code. `cargo lab` adds them too.
+    /// The lab's files that have only provided code. Only releases up to 0.6 wrote this.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub provided_files: Vec<String>,
 }
@@ -130,7 +136,7 @@ pub struct Contrast {
 
 /// Identifies an event among those of its kind. It stays valid if events with a different node,
 /// time or kind are removed.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct EventId {

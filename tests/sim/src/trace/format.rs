@@ -143,7 +143,7 @@ pub struct Violation {
 }
 
 /// The kind of an [`Event`]. The names in each description are that event's fields.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
     /// `n` sends message `id` with text `m` of class `c` to `to`.

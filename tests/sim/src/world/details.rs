@@ -1,5 +1,5 @@
 //! The extra information in a detailed trace: the nodes' fields, their saved values, the source
-//! lines of their effects, and what their crashes destroy. No code here is generic.
+//! lines of their effects and probes, and what their crashes destroy. No code here is generic.
 //!
 //! An effect can happen long after its handler returned, or never. We therefore queue each effect's
 //! details when the handler returns, and attach them to its event when it's carried out. Whatever
@@ -11,7 +11,7 @@ use crate::time::micros;
 use crate::trace::fields::{change, changes};
 use crate::trace::{Damage, Detail, Event, Fields, HeldCall, Kind, line_of};
 use crate::world::lines::Lines;
-use node::driver::{Deed, DiskOp, FileName, Origin};
+use node::driver::{Deed, DiskOp, FileName, Origin, take_probes};
 use node::{Addr, OpId};
 use std::collections::VecDeque;
 use std::fmt::Debug;
@@ -158,6 +158,29 @@ impl Lines {
                 first_try: first_try.number(),
                 label,
             });
+        }
+    }
+
+    /// Records which probes the current handler passed.
+    pub(super) fn record_probes(&mut self) {
+        if !self.is_detailed() || self.group_start >= self.lines.len() {
+            return;
+        }
+
+        let known = &mut self.facts.probes;
+        let mut indices = Vec::new();
+        for probe in take_probes() {
+            let line = line_of(probe);
+            let index = known.iter().position(|other| *other == line);
+            indices.push(index.unwrap_or(known.len()));
+            if index.is_none() {
+                known.push(line);
+            }
+        }
+        if !indices.is_empty() {
+            let kind = self.lines[self.group_start].event.k;
+            let id = self.id_at(self.group_start);
+            self.facts.passed_probes.push((kind, id, indices));
         }
     }
 

@@ -266,7 +266,7 @@ impl Lines {
         &self.lines[index].event
     }
 
-    fn id_at(&self, index: usize) -> EventId {
+    pub(super) fn id_at(&self, index: usize) -> EventId {
         let earlier = self.lines[..index].iter().map(|line| &line.event);
         EventId::of(self.event_at(index), earlier)
     }

@@ -16,7 +16,7 @@ use crate::world::by_hand::TAKEN_OVER;
 use crate::world::details::Details;
 use crate::world::fault_words::InjectedFault;
 use fold::fold;
-use node::driver::{DiskOp, FileName};
+use node::driver::{DiskOp, FileName, take_probes};
 use node::{Addr, OpId};
 use serde_json::{Map, Value};
 
@@ -147,10 +147,15 @@ impl Lines {
 
     pub(super) fn before_handler(&mut self) {
         self.printed = Printed::from_here();
+        // Views and checkers call the learner's functions too.
+        if self.is_detailed() {
+            take_probes();
+        }
     }
 
-    /// Turns what the handler has printed into events.
+    /// Records the probes that the handler passed, and turns what it printed into events.
     pub(super) fn after_handler(&mut self, time: u64, node: Addr) {
+        self.record_probes();
         let printed = std::mem::take(&mut self.printed).take(MAX_PRINTED_BYTES);
         for line in printed.lines() {
             self.push(Kind::Print, time, node).m = line.to_string();
