@@ -11,12 +11,14 @@ pub mod diagnostics;
 mod environment;
 pub mod independent;
 pub mod linker;
-pub mod own_traits;
+mod own_traits;
 pub mod package;
 pub mod paths;
+mod probes;
 pub mod rustc_wrapper;
 pub mod schemata;
 pub mod scratch;
+mod substitute;
 
 // The `lab` package builds in the same directory, so both have to follow the same rules.
 pub use lab::{build_folder, freshness};

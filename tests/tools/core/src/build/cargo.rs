@@ -5,7 +5,7 @@
 
 use crate::build::diagnostics::{self, Messages};
 use crate::build::freshness;
-use crate::build::{build_folder, crates, environment, independent, own_traits, rustc_wrapper};
+use crate::build::{build_folder, crates, environment, independent, rustc_wrapper, substitute};
 use crate::exec::temporary::{self, PinnedProgram};
 use crate::exec::{launcher, process};
 use lab::error::Error;
@@ -126,7 +126,7 @@ fn build(
     select_package(&mut command, package, targets);
     if let Some(dir) = &package.build_dir {
         build_in(&mut command, dir);
-        own_traits::substitute_sources(&mut command, package, dir, copy)?;
+        substitute::substitute_sources(&mut command, package, dir, copy)?;
     }
     rustc_wrapper::install_wrapper(&mut command, Some(&package.compiler_limits));
 

@@ -11,18 +11,11 @@
 //!
 //! A node's state is left alone. No test compares it, and the explorer doesn't trust its `Hash`.
 
-use crate::build::build_folder::PROFILE;
-use crate::build::package::{Package, module_of};
-use crate::source::learner_sources;
+use crate::build::package::module_of;
 use crate::text::paths::{self, File};
-use lab::error::Error;
-use lab::modules;
 use lab::rust_text::code_only;
-use lab::skeleton::{self, Sources};
-use std::ffi::OsString;
-use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use lab::skeleton::Sources;
+use std::path::Path;
 
 /// Each derivable trait, with a full path that works whatever the file imports.
 const TRAITS: [(&str, &str); 6] = [
@@ -34,100 +27,10 @@ const TRAITS: [(&str, &str); 6] = [
     ("Serialize", "::serde::Serialize"),
 ];
 
-/// The environment variable that tells the rustc wrapper where the learner's sources are.
-const SOURCES_VAR: &str = "LAB_SOURCES";
-
-/// The environment variable that tells it which copy to compile instead.
-const COPY_VAR: &str = "LAB_INSTEAD";
-
-/// Makes `cargo` compile a copy of the learner's sources, if a `derive` has to be restored or the
-/// caller passes a `copy`. The files are written to the build directory `dir`.
-pub fn substitute_sources(
-    cargo: &mut Command,
-    package: &Package,
-    dir: &Path,
-    copy: Option<&Sources>,
-) -> Result<(), Error> {
-    let Some(lab) = package.name.strip_suffix("-lab") else {
-        return Ok(());
-    };
-
-    // Only the provided types matter, so the learner's own types can have any `impl`. A handout has
-    // the same skeleton as the instructor's workbook, so both compile the same code.
-    let mut reference = match skeleton::derive(&package.root.join("solutions").join(lab)) {
-        Ok(reference) => reference,
-        Err(error) => {
-            lab::notes::say(&format!(
-                "can't read solutions/{lab}/src, so any hand-written `PartialEq`, `Ord` or `Hash` \
-                 is compiled as is, even though grading uses the derived one ({error})"
-            ));
-            Sources::new()
-        }
-    };
-    let mut sources = copy
-        .cloned()
-        .unwrap_or_else(|| learner_sources::with_unused_texts(&package.dir));
-
-    // In the file of an independent stage, the skeleton's types are only examples.
-    for (file, text) in &mut reference {
-        if package.independent.iter().any(|module| module.is_in(file)) {
-            text.clear();
-        }
-    }
-
-    let derived = with_derives(&modules::compiled(sources.clone()), &reference);
-    if derived.is_some() || copy.is_some() {
-        // The other files stay, because `include_str!` may need them.
-        sources.extend(derived.unwrap_or_default());
-        let copy_dir = dir.join("derived").join(&package.name);
-        skeleton::lay(&copy_dir, &sources)?;
-
-        // A different profile setting makes cargo keep the copy's artifacts separate from those of
-        // the learner's real files.
-        let setting = format!(
-            "profile.{PROFILE}.package.{}.codegen-units=255",
-            package.name
-        );
-        cargo.args(["--config", &setting]);
-        cargo.env(SOURCES_VAR, package.dir.join("src"));
-        cargo.env(COPY_VAR, copy_dir.join("src"));
-    }
-    Ok(())
-}
-
-/// Rewrites the compiler's arguments to use the copy that [`substitute_sources`] made, if any.
-/// Errors still show the learner's paths. This runs in the rustc wrapper.
-pub fn redirect_arguments(mut arguments: Vec<OsString>) -> Vec<OsString> {
-    let [Some(sources), Some(copy)] =
-        [SOURCES_VAR, COPY_VAR].map(|name| std::env::var_os(name).map(PathBuf::from))
-    else {
-        return arguments;
-    };
-
-    let library = fs::canonicalize(sources.join("lib.rs")).ok();
-    let is_library = |argument: &OsString| {
-        let is_rust = Path::new(argument)
-            .extension()
-            .is_some_and(|extension| extension == "rs");
-        is_rust && fs::canonicalize(argument).ok() == library
-    };
-    let Some(index) = arguments.iter().position(is_library) else {
-        return arguments;
-    };
-
-    let real_path = PathBuf::from(&arguments[index]);
-    arguments[index] = copy.join("lib.rs").into();
-    let mut prefix = OsString::from("--remap-path-prefix=");
-    prefix.push(&copy);
-    prefix.push("=");
-    prefix.push(real_path.parent().unwrap_or(&real_path));
-    arguments.push(prefix);
-    arguments
-}
-
 /// Returns `sources` with the reference's derives in place of the learner's `impl`s, or `None` if
-/// there's nothing to replace.
-fn with_derives(sources: &Sources, reference: &Sources) -> Option<Sources> {
+/// there's nothing to replace. Only the provided types matter, so the learner's own can have any
+/// `impl`.
+pub(super) fn with_derives(sources: &Sources, reference: &Sources) -> Option<Sources> {
     let provided_types = all_types(reference);
     let mut learner_types = all_types(sources);
     let files: Vec<File> = sources.values().map(|text| File::read(text)).collect();

@@ -4,7 +4,8 @@
 //! [`install_wrapper`] points `RUSTC_WRAPPER` at our own executable. Cargo then starts us with the
 //! compiler's command line, and `main` calls [`run`].
 
-use crate::build::own_traits;
+use crate::build::probes::without_probes;
+use crate::build::substitute::{Kind, redirect_arguments};
 use crate::exec::guard::Guard;
 use crate::exec::process::End;
 use crate::exec::{launcher, process, sandbox};
@@ -12,14 +13,26 @@ use crate::limits::Limits;
 use crate::workbook::verdict::machine;
 use serde_json::json;
 use std::ffi::OsString;
+use std::io::{self, Read};
 use std::path::PathBuf;
-use std::process::Command;
+use std::process::{Command, Stdio};
+use std::thread;
 
 /// The environment variable that holds the compiler's limits, as JSON. It's only set in a build.
 const LIMITS_VAR: &str = "LAB_COMPILER";
 
 /// The error code that we report when the compiler hits a limit.
 pub const LIMIT_ERROR_CODE: &str = "limit";
+
+/// The compiler's exit code if the code has an error.
+const REJECTED: u8 = 1;
+
+/// Our exit code if we had to stop the compiler.
+const STOPPED: u8 = 2;
+
+/// If a build with probes prints more than this, we repeat it without them instead of keeping its
+/// output in memory.
+const MAX_PROBED_OUTPUT_BYTES: u64 = 1 << 22;
 
 /// The lints that stay errors.
 const ALWAYS_FORBIDDEN: [&str; 2] = ["unsafe_code", "unsafe-code"];
@@ -48,47 +61,76 @@ pub fn run(arguments: &[OsString]) -> u8 {
     let Some((compiler, rest)) = arguments.split_first() else {
         return launcher::NOT_STARTED;
     };
-    let mut command = Command::new(compiler);
-    let arguments = own_traits::redirect_arguments(without_denials(rest));
-    command.args(arguments).env_remove(LIMITS_VAR);
+    let command = |arguments: &[OsString]| {
+        let mut command = Command::new(compiler);
+        command.args(arguments).env_remove(LIMITS_VAR);
+        command
+    };
+    let arguments = without_denials(rest);
+    let arguments = redirect_arguments(&arguments, Kind::Required).unwrap_or(arguments);
 
     // Cargo only sets this for the lab's package. Dependencies are compiled without limits.
     if std::env::var_os("CARGO_PRIMARY_PACKAGE").is_none() {
-        return launcher::exec_or_report(&mut command);
+        return launcher::exec_or_report(&mut command(&arguments));
     }
     let limits = std::env::var(LIMITS_VAR).unwrap_or_default();
     let limits = serde_json::from_str(&limits).unwrap_or_else(|_| Some(Limits::default()));
     let Some(limits) = limits else {
-        return launcher::exec_or_report(&mut command);
-    };
-
-    let command = match sandbox::wrap_compiler(command) {
-        Ok(command) => command,
-        Err(reason) => {
-            eprintln!("error: {reason}");
-            return launcher::NOT_STARTED;
-        }
+        return launcher::exec_or_report(&mut command(&arguments));
     };
     launcher::limit_self(&limits);
+
+    let probed = redirect_arguments(&arguments, Kind::Probed)
+        .and_then(|probed| compile_probed(command(&probed), &limits).transpose());
+    let exit_code =
+        probed.unwrap_or_else(|| compile(command(&arguments), Stdio::inherit(), &limits));
+    exit_code.unwrap_or_else(|reason| {
+        eprintln!("error: {reason}");
+        launcher::NOT_STARTED
+    })
+}
+
+/// Compiles the copy with probes, and returns the exit code. If the compiler rejects that copy,
+/// this prints nothing and returns `None`, because the error has to come from the learner's files.
+fn compile_probed(command: Command, limits: &Limits) -> Result<Option<u8>, String> {
+    let describe = |error| format!("cannot read the compiler's output: {error}");
+    let (mut reader, writer) = io::pipe().map_err(describe)?;
+    let reading = thread::spawn(move || {
+        let mut output = Vec::new();
+        let mut limited = reader.by_ref().take(MAX_PROBED_OUTPUT_BYTES);
+        limited.read_to_end(&mut output)?;
+        let is_complete = io::copy(&mut reader, &mut io::sink())? == 0;
+        Ok(is_complete.then_some(output))
+    });
+
+    let exit_code = compile(command, writer.into(), limits)?;
+    let output = reading.join().expect("reading a pipe doesn't panic");
+    let Some(output) = output.map_err(describe)?.filter(|_| exit_code != REJECTED) else {
+        return Ok(None);
+    };
+    eprint!("{}", without_probes(&String::from_utf8_lossy(&output)));
+    Ok(Some(exit_code))
+}
+
+/// Runs the compiler within `limits`, and returns its exit code.
+fn compile(command: Command, stderr: Stdio, limits: &Limits) -> Result<u8, String> {
+    let compiler = command.get_program().to_owned();
+    let mut command = sandbox::wrap_compiler(command)?;
+    command.stderr(stderr);
     let guard = Guard {
-        limits: Some(&limits),
+        limits: Some(limits),
         // The linker would inherit a limit on address space, and mold 2.42 reserves 8 GiB of that.
         max_memory_bytes: Some(limits.memory_bytes),
         ..Guard::default()
     };
 
-    match guard.run(command) {
-        Ok((ended, status)) => {
-            if let Some(reason) = stop_reason(sandbox::translate_end(ended.end), &limits) {
-                eprintln!("{}", error_json(&reason));
-            }
-            status.map_or(1, launcher::exit_code)
-        }
-        Err(error) => {
-            eprintln!("error: cannot start {compiler:?}: {error}");
-            launcher::NOT_STARTED
-        }
+    let (ended, status) = guard
+        .run(command)
+        .map_err(|error| format!("cannot start {compiler:?}: {error}"))?;
+    if let Some(reason) = stop_reason(sandbox::translate_end(ended.end), limits) {
+        eprintln!("{}", error_json(&reason));
     }
+    Ok(status.map_or(STOPPED, launcher::exit_code))
 }
 
 /// Explains why the compiler was stopped, or returns `None` if it exited or was canceled.

@@ -1,4 +1,5 @@
 use super::*;
+use std::path::PathBuf;
 
 fn sources(text: &str) -> Sources {
     Sources::from([(PathBuf::from("src/view.rs"), text.to_string())])
