@@ -6,6 +6,7 @@
 
 mod terminal;
 
+use crate::support::Said;
 use crate::support::laptop::Laptop;
 use lab_core::workbook::Workbook;
 use terminal::Terminal;
@@ -138,6 +139,32 @@ fn first_stage_sends_no_escape_code_to_a_dumb_terminal() {
     let (_, ours) = sent.split_once("Distributed systems").unwrap();
     assert!(!ours.contains('\x1b'), "{ours:?}");
     assert_screen("test-1-skeleton", &Terminal::run(laptop.cargo_lab("test")));
+}
+
+#[test]
+#[ignore = "compiles the real runner"]
+fn first_stage_names_a_helper_and_never_shows_its_probe() {
+    let laptop = Laptop::with_settings(&[]);
+    let with_timer = laptop.read(CLIENT).replacen(TODO, SET_TIMER, 1);
+    let retrying = with_timer.replace(TODO, &format!("shouldRetry();\n{RETRY}"));
+    let test_with = |helper: &str| {
+        laptop.save(CLIENT, &format!("{retrying}{helper}"));
+        let output = Said::of(laptop.cargo_lab("test").output().unwrap());
+        let text = format!("{}{}", output.err, output.out);
+        assert!(!text.contains("probe"), "{text}");
+        assert!(text.contains("2 passed, 1 failed"), "{text}");
+        text
+    };
+
+    // The name causes a warning, which quotes the line that has the probe.
+    let text = test_with("fn shouldRetry() {}\n");
+    assert!(text.contains("| fn shouldRetry() {}"), "{text}");
+    assert!(text.contains("also runs: shouldRetry"), "{text}");
+
+    // An inner attribute has to come first, so this doesn't compile with a probe.
+    let text = test_with("fn shouldRetry() {\n#![allow(unused)]\n}\n");
+    assert!(!text.contains("error"), "{text}");
+    assert!(text.contains("Look at"), "{text}");
 }
 
 #[test]

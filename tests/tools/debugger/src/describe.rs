@@ -58,10 +58,18 @@ pub struct Description {
 }
 
 impl Description {
-    /// Describes step `number` with full values, or returns `None` if there's no such step.
+    /// Describes step `number` with full values and the learner's functions, or returns `None` if
+    /// there's no such step.
     pub fn whole(run: &Run, number: usize) -> Option<Description> {
         let step = run.step_with_number(number)?;
-        Some(Describer::verbose(run, &Subject::default()).step(step))
+        let mut description = Describer::verbose(run, &Subject::default()).step(step);
+        description
+            .lines
+            .extend(run.functions(step).map(|function| Line {
+                at: function.location(function.first_line),
+                ..Line::plain(Kind::Note, format!("runs your {}", function.name))
+            }));
+        Some(description)
     }
 }
 

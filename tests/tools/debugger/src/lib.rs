@@ -4,7 +4,7 @@
 //!
 //! | phase | files |
 //! |---|---|
-//! | read a [`TraceFile`] | `trace_file.rs`, `legacy.rs`, `event.rs`, `change.rs` |
+//! | read a [`TraceFile`] | `trace_file.rs`, `legacy.rs`, `event.rs`, `change.rs`, `outline.rs` |
 //! | group its events into the steps of a [`Run`] | `run.rs` |
 //! | work out what the failure is about, such as trip 2082 | `subject.rs`, `focus.rs` |
 //! | describe a step, or a node's state | `describe.rs`, `state.rs`, `prior_state.rs`, `task.rs` |
@@ -59,8 +59,9 @@
 //! - the values in notes, printed lines, and the text of a crash, a pause or a loss, which count as
 //!   mentions (`subject/content.rs`).
 //!
-//! **Source paths:** `given`, `given.rs`, `tests/graded` and `solutions/LAB` mark provided code
-//! (`run/authors.rs`), and a location is shown from `src/` on (`words.rs`).
+//! **Source paths:** if a trace has no [`outline`], then `given`, `given.rs`, `tests/graded` and
+//! `solutions/LAB` mark provided code (`run/authors.rs`). A location is shown from `src/` on
+//! (`words.rs`).
 //!
 //! **Old trace files** have no facts, so `legacy.rs` parses their faults and truncations.
 
@@ -89,6 +90,7 @@ mod focus;
 mod legacy;
 mod look;
 mod opening;
+pub mod outline;
 mod prior_state;
 mod run;
 mod state;

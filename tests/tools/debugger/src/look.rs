@@ -19,8 +19,9 @@
 //! | [`tasks`] | the service calls that led up to a response or a write in async code |
 //! | [`livelock`] | a field that's set and undone over and over |
 //!
-//! [`own_step`] isn't a rule. It reorders the findings, so that a learner isn't only pointed to
-//! steps in code that they aren't working on.
+//! [`own_code`] isn't a rule. It swaps steps that only ran our code for steps that ran the functions
+//! of the failed stage. Before you add a rule for a bug in a lab with tasks, check whether that
+//! already finds it.
 //!
 //! # Adding a rule
 //!
@@ -68,7 +69,7 @@ mod livelock;
 mod lost;
 mod named_key;
 mod news;
-mod own_step;
+mod own_code;
 mod restart;
 mod stale;
 mod tasks;
@@ -122,9 +123,9 @@ pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
     findings.sort_by_key(|finding| finding.rank);
     let mut findings = merge_by_step(findings);
 
-    // Whatever the ranks say, try to list the wrong response and a step in the learner's own code.
+    // Whatever the ranks say, try to list the wrong response and the learner's own code.
     violation::promote_wrong_response(&case, &mut findings);
-    own_step::promote(&case, &mut findings);
+    own_code::promote(&case, &mut findings);
     findings
 }
 

@@ -4,7 +4,7 @@
 //! is an optional *baseline*, an earlier failure to compare it with: either the same faults on
 //! older code, or the same code before the learner turned off a fault or took over.
 
-mod authors;
+mod outline;
 
 use crate::args::StepFilter;
 use lab::error::Error;
@@ -130,7 +130,7 @@ fn read_from_test(workbook: &Workbook, path: &Path) -> Result<Option<TraceFile>,
         }
     }
 
-    authors::add(workbook, &mut file);
+    file.outline = outline::outline(workbook, &file.trace);
     Ok(Some(file))
 }
 

@@ -23,17 +23,22 @@ impl Sentence<'_> {
     }
 
     /// Returns the reasons not to report `change`, most serious first.
-    fn drawbacks(&self, change: &Change, step_switches_role: bool) -> [bool; 9] {
+    fn drawbacks(&self, change: &Change, step_switches_role: bool) -> [bool; 10] {
         let is_requested = self.finding.path.iter().any(|path| change.touches(path));
         // A node that takes on a role also fills that role's tables, which is less interesting.
         let fills_table = step_switches_role && change.was.is_none() && change.path.ends_with(']');
         let is_removal = change.now.is_none();
         let shrinks = change.decrease().is_some() || (is_removal && change.keys().next().is_none());
+        let suspects = self.run.suspects(self.step);
+        let is_learners = suspects
+            .iter()
+            .any(|function| !function.lines_writing(change).is_empty());
         // Counters move in most steps.
         let is_counter = change.values().all(|value| value.parse::<u64>().is_ok());
         [
             !is_requested || fills_table,
             change.is_ellipsis(),
+            !is_learners && !change.switches_role(),
             change.forgets_node(),
             !change.switches_variant(),
             change.is_about_calls(),

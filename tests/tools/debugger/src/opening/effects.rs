@@ -207,6 +207,8 @@ impl Sentence<'_> {
             })
             // Losing a truncation made while booting is harmless, since the next boot repeats it.
             .filter(|&(step, write)| run.kind(step) != Kind::Up || run.truncation(write).is_none())
+            // Where our code doesn't sync, it doesn't need to.
+            .filter(|&(step, _)| !run.runs_only_our_code(step))
             .map(|(step, write)| (step, run.event(write)))
     }
 }

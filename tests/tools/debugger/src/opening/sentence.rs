@@ -9,16 +9,17 @@
 //! This file decides which clauses to use, and the sibling modules write them.
 
 use super::Pointer;
+use super::code::Target;
 use super::fields::prior_field;
 use super::lines::LineLayout;
 use crate::describe::Describer;
 use crate::format::{Event, Kind};
 use crate::look::Finding;
+use crate::outline::Function;
 use crate::prior_state::Part;
 use crate::run::Run;
 use crate::task::Task;
 use crate::words::{leading_words, outside_brackets};
-use std::collections::BTreeSet;
 
 /// The width that reduces a value to its name: `Vote` for `Vote { term: 3 }`.
 pub(super) const NAME_ONLY: usize = 0;
@@ -68,8 +69,6 @@ const BREVITIES: [Brevity; 14] = [
 ];
 /// We'd rather drop an optional remark than shorten the input to less than this.
 const MIN_INPUT_COLUMNS_WITH_REMARK: usize = 30;
-/// A source line that sends more kinds of message than this is assumed to be in a helper function.
-const MAX_KINDS_PER_SOURCE_LINE: usize = 2;
 
 /// One version of the sentence for a finding.
 pub(super) struct Sentence<'r> {
@@ -88,14 +87,14 @@ pub(super) struct Sentence<'r> {
 
 /// Returns the most detailed entry for `finding` that fits `layout`. It gives up the optional
 /// remark first, and then the outcome. If the essential remark still doesn't fit, only the input is
-/// left.
-pub(super) fn pointer(
-    describer: Describer<'_>,
+/// left. Also returns the learner's function that the entry points to.
+pub(super) fn pointer<'r>(
+    describer: Describer<'r>,
     finding: &Finding,
     earlier: &[Finding],
     shows_times: bool,
     layout: LineLayout,
-) -> Pointer {
+) -> (Pointer, Option<&'r Function>) {
     let prior_field = prior_field(describer, finding);
     let versions = BREVITIES.map(|brevity| Sentence {
         run: describer.run,
@@ -108,7 +107,11 @@ pub(super) fn pointer(
         prior_field: prior_field.as_ref(),
     });
     let [longest, .., shortest] = &versions;
-    let location = longest.location();
+    let Target {
+        label,
+        function,
+        location,
+    } = longest.target(describer.run);
 
     // For async code, a list of the task's service calls takes the sentence's place.
     let task = Task::at(describer.run, finding.step);
@@ -117,14 +120,17 @@ pub(super) fn pointer(
         .chain(versions.iter().filter_map(Sentence::with_optional_remark))
         .chain(versions.iter().map(Sentence::with_outcome))
         .chain(versions.iter().map(Sentence::without_outcome))
-        .find(|text| layout.fit(text, location).is_some())
+        .find(|text| layout.fit(text, &label).is_some())
         .unwrap_or_else(|| leading_words(&shortest.input_clause(), layout.width()));
 
-    Pointer {
+    let pointer = Pointer {
         number: finding.step + 1,
         text,
-        place: location.into(),
-    }
+        place: label,
+        location,
+        functions: Vec::new(),
+    };
+    (pointer, function)
 }
 
 impl Sentence<'_> {
@@ -223,70 +229,5 @@ impl Sentence<'_> {
         } else {
             text
         }
-    }
-
-    /// Returns the code to point the learner to: a `file:line`, a handler's name, or nothing.
-    fn location(&self) -> &str {
-        if let Some(effect) = self.effect_to_locate() {
-            return effect
-                .location()
-                .rsplit(['/', '\\'])
-                .next()
-                .unwrap_or_default();
-        }
-        if !self.run.head(self.step).calls_handler() {
-            return "";
-        }
-        match self.run.kind(self.step) {
-            Kind::Recv => "on_message",
-            Kind::Op => "on_op",
-            Kind::Timer => "on_timer",
-            Kind::Up => "boot",
-            _ => "on_cancel",
-        }
-    }
-
-    /// Picks the effect whose source line is most useful to the learner.
-    fn effect_to_locate(&self) -> Option<&Event> {
-        let Self { run, step, .. } = *self;
-        let file = self.finding.file.as_deref();
-        let on_file = run
-            .events(step)
-            .filter(|event| file.is_some() && event.file() == file);
-        let unsynced = run.events(step).filter(|event| event.details().is_unsynced);
-        let non_timers = run.events(step).filter(|event| !event.changes_timer());
-        let others = self.best_output().into_iter().chain(non_timers);
-        let in_task = others.clone().filter(|event| run.is_in_learner_task(event));
-
-        // Truncating a file is routine during a restart.
-        let is_routine = |event: &Event| {
-            run.is_restart(step) && event.file().is_some() && !event.details().is_save
-        };
-        on_file
-            .chain(unsynced)
-            .chain(in_task)
-            .chain(others)
-            .find(|event| {
-                !event.location().is_empty() && !is_routine(event) && !self.is_in_helper(event)
-            })
-    }
-
-    /// Returns true if `effect` comes from a shared helper or from provided code, in which case the
-    /// handler's name is more useful than its line.
-    fn is_in_helper(&self, effect: &Event) -> bool {
-        let run = self.run;
-        // Async code has no handler that we could name instead.
-        if run.has_steps_chosen_by_lab() {
-            return false;
-        }
-
-        let kinds: BTreeSet<String> = run
-            .trace()
-            .events
-            .iter()
-            .filter(|event| event.kind() == Kind::Send && event.location() == effect.location())
-            .map(|send| run.label_kind(send.label()))
-            .collect();
-        kinds.len() > MAX_KINDS_PER_SOURCE_LINE || run.is_provided(effect)
     }
 }

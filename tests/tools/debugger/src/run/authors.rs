@@ -1,34 +1,106 @@
-//! Tells the learner's code from the code that we provide, so that reports can point at theirs. A
-//! *task* here is code that the current stage asks the learner to write.
+//! Tells the learner's code from the code that we provide, so that reports can point at theirs.
 //!
-//! A trace only records the source lines that requested an effect or changed a timer, so a function
-//! that does neither is invisible here.
+//! The [outline](crate::outline) lists the learner's functions. We know that a step ran one of them
+//! if it passed the function's probe, or has an effect from one of its lines. Async code and hunts
+//! have no probes, so there we miss the functions that only compute or change fields.
 
 use super::Run;
-use crate::format::Event;
+use crate::facts::EventId;
+use crate::format::{Change, Event, Kind};
+use crate::outline::Function;
+use std::collections::HashMap;
 
 impl Run {
-    /// Returns true if `effect` comes from a file that has one of the current stage's tasks.
-    pub(crate) fn is_in_learner_task(&self, effect: &Event) -> bool {
-        comes_from(effect, &self.file.facts.task_files) && !self.is_provided(effect)
+    /// Fills in each step's `functions`.
+    pub(super) fn mark_functions(&mut self) {
+        if self.file.outline.is_empty() {
+            return;
+        }
+
+        let facts = &self.file.facts;
+        let probes: Vec<Option<usize>> = facts.probes.iter().map(|at| self.locate(at)).collect();
+        let passed: HashMap<(Kind, EventId), &Vec<usize>> = facts
+            .passed_probes
+            .iter()
+            .map(|(kind, id, indices)| ((*kind, *id), indices))
+            .collect();
+
+        let events = &self.file.trace.events;
+        for step in self.all_steps() {
+            let head = self.steps[step].events[0];
+            let id = EventId::of(&events[head], events[..head].iter());
+            let indices = passed.get(&(events[head].kind(), id));
+            let probed = indices.into_iter().copied().flatten();
+            let probed = probed.filter_map(|&index| *probes.get(index)?);
+            // A crash has the lines of the effects that it prevented, but it runs no code.
+            let effects = self
+                .events(step)
+                .filter(|event| !event.is_prevented_effect());
+            let with_effects = effects.filter_map(|effect| self.locate(effect.location()));
+
+            let mut functions = Vec::new();
+            for function in probed.chain(with_effects) {
+                if !functions.contains(&function) {
+                    functions.push(function);
+                }
+            }
+            self.steps[step].functions = functions;
+        }
     }
 
-    /// Returns true if any of the step's effects comes from one of the current stage's task files.
-    pub(crate) fn runs_learner_task(&self, step: usize) -> bool {
-        self.events(step)
-            .any(|event| self.is_in_learner_task(event))
+    /// Returns the index of the learner's function that contains a `file:line`.
+    fn locate(&self, location: &str) -> Option<usize> {
+        let mut outline = self.file.outline.iter();
+        outline.position(|function| function.contains(location))
     }
 
-    /// Returns true if `effect` definitely comes from our code: a `given` module, a graded test,
-    /// another lab's solution, or a file that's listed as provided.
+    /// Iterates over the learner's functions that `step` ran, callers first.
+    pub(crate) fn functions(&self, step: usize) -> impl Iterator<Item = &Function> {
+        let indices = self.steps[step].functions.iter();
+        indices.map(|&index| &self.file.outline[index])
+    }
+
+    /// Like [`Run::functions`], but only for those that belong to the stage that failed.
+    pub(crate) fn stage_functions(&self, step: usize) -> impl Iterator<Item = &Function> {
+        self.functions(step).filter(|function| function.is_in_stage)
+    }
+
+    /// Returns the functions in which a mistake in `step` would most likely be: those of the failed
+    /// stage or, if it ran none of them, the learner's others.
+    pub(crate) fn suspects(&self, step: usize) -> Vec<&Function> {
+        let in_stage: Vec<&Function> = self.stage_functions(step).collect();
+        if in_stage.is_empty() {
+            self.functions(step).collect()
+        } else {
+            in_stage
+        }
+    }
+
+    /// Returns true if one of the failed stage's functions writes the field of `change`.
+    pub(crate) fn is_stage_field(&self, change: &Change) -> bool {
+        let mut functions = self.file.outline.iter();
+        functions.any(|function| function.is_in_stage && !function.lines_writing(change).is_empty())
+    }
+
+    /// Returns true if `step` calls a handler, and the probes show that all its code is ours.
+    pub(crate) fn runs_only_our_code(&self, step: usize) -> bool {
+        let has_probes = !self.file.facts.probes.is_empty();
+        has_probes && self.head(step).calls_handler() && self.steps[step].functions.is_empty()
+    }
+
+    /// Returns true if `effect` definitely comes from our code. Without an outline, we only know
+    /// that of a `given` module, a graded test, and another lab's solution.
     pub(crate) fn is_provided(&self, effect: &Event) -> bool {
-        let components: Vec<&str> = source_file(effect).split('/').collect();
-        let has_provided_path = components.windows(2).any(|pair| match *pair {
+        if !self.file.outline.is_empty() {
+            return self.locate(effect.location()).is_none();
+        }
+
+        let components: Vec<&str> = effect.location().split(['/', ':']).collect();
+        components.windows(2).any(|pair| match *pair {
             ["tests", "graded"] | [_, "given" | "given.rs"] => true,
             ["solutions", lab] => lab != self.trace().lab,
             _ => false,
-        });
-        has_provided_path || comes_from(effect, &self.file.facts.provided_files)
+        })
     }
 
     /// Returns true if `node` has effects and they all come from a `given` directory, which means
@@ -45,13 +117,4 @@ impl Run {
             .peekable();
         locations.peek().is_some() && locations.all(is_given)
     }
-}
-
-fn source_file(effect: &Event) -> &str {
-    let location = effect.location();
-    location.rsplit_once(':').map_or(location, |(file, _)| file)
-}
-
-fn comes_from(effect: &Event, files: &[String]) -> bool {
-    files.iter().any(|file| source_file(effect).ends_with(file))
 }

@@ -43,6 +43,7 @@ impl Run {
         run.mark_late_messages();
         run.mark_last_timers();
         run.mark_faults();
+        run.mark_functions();
         run
     }
 }

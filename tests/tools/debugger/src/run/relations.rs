@@ -210,6 +210,10 @@ impl Run {
         self.crash_before(step).is_some()
     }
 
+    pub(crate) fn is_first_start(&self, step: usize) -> bool {
+        self.kind(step) == Kind::Up && !self.is_restart(step)
+    }
+
     /// If `step` is a restart, returns what the crash did to the node's files.
     pub(crate) fn damages_before(&self, step: usize) -> impl Iterator<Item = &Damage> {
         let crash = self.crash_before(step).map(|crash| self.head(crash));

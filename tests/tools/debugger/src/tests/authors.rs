@@ -2,14 +2,30 @@
 //! ones.
 
 use super::sketch::{Sketch, assert_contains, assert_omits};
+use crate::outline::Function;
 use serde_json::json;
 
-const TASK_LINE: &str = "labs/toy/src/task.rs:7";
+const TASK_LINE: &str = "labs/toy/src/task.rs:17";
+const EARLIER_STAGE_LINE: &str = "labs/toy/src/task.rs:39";
 
-/// Starts a run in a lab where the learner is working on `task.rs`, and `log.rs` is provided.
+/// Starts a run in a lab where the learner is working on `advance`, which sets `commit` on line 12,
+/// and on `is_safe`. They wrote `elect` in an earlier stage.
 fn sketch_with_task() -> Sketch {
+    let function = |name: &str, first_line: usize, is_in_stage| Function {
+        file: "labs/toy/src/task.rs".into(),
+        first_line,
+        last_line: first_line + 9,
+        name: name.into(),
+        is_in_stage,
+        writes: Vec::new(),
+    };
     let mut run = Sketch::with_fields("Node { count: 0 }");
-    run.facts = json!({"task_files": ["src/task.rs"], "provided_files": ["src/log.rs"]});
+    run.outline = vec![
+        function("advance", 10, true),
+        function("is_safe", 20, true),
+        function("elect", 30, false),
+    ];
+    run.outline[0].writes.push(("commit".into(), 12));
     run
 }
 
@@ -19,7 +35,7 @@ fn lists_the_learners_last_step_even_if_the_list_is_full() {
         let mut run = sketch_with_task();
         for (was, now) in [("0", "1"), ("1", "2")] {
             run.step(3, "timer", "Commit").change("commit", was, now);
-            run.effect("set", "Commit").detail("at", TASK_LINE);
+            run.runs(&["advance"]);
         }
         for _ in 0..earlier_responses {
             run.step(1, "op", "Write").answer("Done");
@@ -29,39 +45,80 @@ fn lists_the_learners_last_step_even_if_the_list_is_full() {
         run.step(2, "op", "Read").answer("Value(5)");
 
         let text = run.look_at("");
-        assert_contains(&text, "commit 1 → 2");
+        assert_contains(&text, "commit 1 → 2 [task.rs:12]");
         assert_omits(&text, "commit 0 → 1");
         assert_contains(&text, "answers Value(5)");
+        assert_contains(&text, "[our code]");
 
-        // If the debugger doesn't know the task's files, it has no reason to list that step.
-        run.facts = json!({});
+        // If the debugger doesn't know the learner's functions, it has no reason to list that step.
+        run.outline.clear();
         assert_omits(&run.look_at(""), "commit");
     }
 }
 
 #[test]
+fn prefers_the_field_that_the_learner_writes() {
+    let mut run = sketch_with_task();
+    run.step(1, "timer", "Tick").runs(&["advance"]);
+    run.change("peers[n2].pace", "Probe", "Stream");
+    run.change("commit", "0", "1");
+
+    assert_contains(&run.look_at(""), "commit 0 → 1 [task.rs:12]");
+}
+
+#[test]
+fn names_each_of_the_stages_functions_once_even_if_it_has_no_effect() {
+    let mut run = sketch_with_task();
+    for value in ["Value(1)", "Value(2)"] {
+        run.step(1, "op", "Read")
+            .runs(&["elect", "advance", "is_safe"]);
+        run.answer(value).detail("at", TASK_LINE);
+    }
+
+    let text = run.look_at("");
+    assert_contains(&text, "answers Value(2) [task.rs:17, is_safe]");
+    assert_eq!(text.matches("is_safe").count(), 1, "{text}");
+    assert_omits(&text, "elect");
+}
+
+#[test]
+fn names_a_function_if_several_of_its_lines_could_have_made_the_change() {
+    let mut run = sketch_with_task();
+    run.outline[0].writes.push(("commit".into(), 15));
+    run.step(1, "timer", "Tick").runs(&["advance"]);
+    run.change("commit", "0", "1");
+
+    assert_contains(&run.look_at(""), "commit 0 → 1 [advance]");
+}
+
+#[test]
 fn prefers_source_lines_in_the_task_and_hides_provided_ones() {
-    let look_at = |send_line: &str, response_line: &str| {
-        let mut run = sketch_with_task();
+    let look_at = |mut run: Sketch, send_line: &str, response_line: &str| {
         run.step(1, "op", "Read").send(2, "Note");
         run.detail("at", send_line)
             .answer("Done")
             .detail("at", response_line);
         run.look_at("")
     };
+    let text = look_at(sketch_with_task(), TASK_LINE, EARLIER_STAGE_LINE);
+    assert_contains(&text, "[task.rs:17]");
+    let text = look_at(
+        sketch_with_task(),
+        EARLIER_STAGE_LINE,
+        "labs/toy/src/task.rs:5",
+    );
+    assert_contains(&text, "[task.rs:39]");
 
-    let earlier_stage = "labs/toy/src/earlier.rs:9";
-    assert_contains(&look_at(TASK_LINE, earlier_stage), "[task.rs:7]");
-
+    // Without an outline, only the path can show that a line is ours.
     for provided in [
-        "labs/toy/src/log.rs:1",
         "labs/toy/src/given/ideal.rs:1",
         "labs/toy/src/task/given.rs:1",
         "solutions/raft/src/task.rs:1",
         "tests/graded/toy/support.rs:1",
     ] {
-        assert_contains(&look_at(earlier_stage, provided), "[earlier.rs:9]");
-        assert_contains(&look_at(provided, provided), "[on_op]");
+        let look_at = |send_line| look_at(Sketch::with_fields("Node"), send_line, provided);
+        assert_contains(&look_at(EARLIER_STAGE_LINE), "[task.rs:39]");
+        assert_contains(&look_at(provided), "[on_op]");
     }
 }
 

@@ -7,6 +7,7 @@
 //! assert_contains(&run.look_at("the count is wrong"), "count 0 → 1");
 //! ```
 
+use crate::outline::Function;
 use crate::{Opening, Run, Selection, Story, TraceFile};
 use serde_json::{Value, json};
 
@@ -20,6 +21,8 @@ pub(super) struct Sketch {
     pub(super) now: u64,
     /// The trace's [`Facts`](crate::Facts), as JSON.
     pub(super) facts: Value,
+    /// The learner's functions.
+    pub(super) outline: Vec<Function>,
 }
 
 impl Sketch {
@@ -102,6 +105,25 @@ impl Sketch {
         self
     }
 
+    /// Records that the current step passed the probes of these functions in the outline.
+    pub(super) fn runs(&mut self, names: &[&str]) -> &mut Self {
+        let index_of = |name: &&str| self.outline.iter().position(|other| other.name == *name);
+        let indices: Vec<usize> = names.iter().map(|name| index_of(name).unwrap()).collect();
+        let head = &self.events[self.head];
+        let passed = json!([head["k"], {"time": head["t"], "node": head["n"]}, indices]);
+
+        let probes = self.outline.iter();
+        let probes = probes.map(|function| function.location(function.first_line));
+        self.facts["probes"] = probes.collect();
+        let mut all = self.facts["passed_probes"]
+            .as_array()
+            .cloned()
+            .unwrap_or_default();
+        all.push(passed);
+        self.facts["passed_probes"] = all.into();
+        self
+    }
+
     /// Returns the index of the last event of this kind.
     pub(super) fn last(&self, kind: &str) -> usize {
         self.events
@@ -122,12 +144,13 @@ impl Sketch {
         let violation = json!({"t": self.now, "invariant": "I", "message": message, "nodes": [],
             "calls": calls});
         let file = json!({"v": 1, "lab": "", "title": "", "seed": null, "kept": [], "nodes": nodes,
-            "violation": violation, "events": self.events, "facts": self.facts});
+            "violation": violation, "events": self.events, "facts": self.facts,
+            "outline": self.outline});
         Run::new(TraceFile::from_json(&file.to_string()).unwrap())
     }
 
-    /// Returns the "Look at" entries as `sentence [location]`, one per line. Panics if an entry
-    /// wouldn't fit in the terminal.
+    /// Returns the "Look at" entries as `sentence [location, other functions]`, one per line. Panics
+    /// if an entry wouldn't fit in the terminal.
     pub(super) fn look_at(&self, message: &str) -> String {
         let opening = Opening::of(&self.run(message));
         let list = opening.look_at_text();
@@ -135,15 +158,17 @@ impl Sketch {
             list.lines().all(|line| line.chars().count() <= 76),
             "{list}"
         );
-        assert!(
-            list.split("\n  #").all(|entry| entry.lines().count() <= 2),
-            "{list}"
-        );
+        let is_sentence = |line: &&str| !line.contains("also runs: ");
+        let fits = |entry: &str| entry.lines().filter(is_sentence).count() <= 2;
+        assert!(list.split("\n  #").all(fits), "{list}");
 
         opening
             .look_at
             .iter()
-            .map(|entry| format!("{} [{}]\n", entry.text, entry.place))
+            .map(|entry| {
+                let code = [std::slice::from_ref(&entry.place), &entry.functions].concat();
+                format!("{} [{}]\n", entry.text, code.join(", "))
+            })
             .collect()
     }
 

@@ -221,7 +221,8 @@ class LabReplay extends HTMLElement {
 
     const linesWithSource = [...details.step.lines, details.step.head].filter((line) => line.at);
     const output = linesWithSource.find((line) => ['ret', 'send'].includes(line.kind));
-    this.showSource((output ?? linesWithSource[0])?.at ?? '');
+    const pointer = this.story?.opening.look_at.find((pointer) => pointer.number === number);
+    this.showSource(pointer?.location || ((output ?? linesWithSource[0])?.at ?? ''));
   }
 
   /**

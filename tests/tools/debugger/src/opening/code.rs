@@ -1,0 +1,128 @@
+//! Finds the code that an entry under "Look at" points to. That's the line behind the effect or the
+//! change that its [`Sentence`] talks about or, failing that, one of the functions that ran.
+
+use super::sentence::Sentence;
+use crate::format::{Change, Event, Kind};
+use crate::outline::Function;
+use crate::run::Run;
+use std::collections::BTreeSet;
+
+/// A source line that sends more kinds of message than this is assumed to be in a helper function.
+const MAX_KINDS_PER_SOURCE_LINE: usize = 2;
+
+/// Where an entry sends the reader.
+#[derive(Default)]
+pub(super) struct Target<'r> {
+    /// A short `file:line`, or the name of a function.
+    pub(super) label: String,
+    /// The learner's function that it's in.
+    pub(super) function: Option<&'r Function>,
+    /// The full `file:line` to open, or an empty string.
+    pub(super) location: String,
+}
+
+impl Sentence<'_> {
+    /// Returns the code that best accounts for what the sentence says.
+    pub(super) fn target<'r>(&self, run: &'r Run) -> Target<'r> {
+        let step = self.step;
+        let functions = run.suspects(step);
+        let mut locations = self.locations(&functions).into_iter();
+        let line = locations.find_map(|location| {
+            let function = functions
+                .iter()
+                .find(|function| function.contains(&location));
+            (function.is_some() || functions.is_empty()).then_some((location, function.copied()))
+        });
+        // A function that runs in most steps says little about this one.
+        let uses = |function: &&Function| {
+            let runs_it = |&step: &usize| run.functions(step).any(|other| other == *function);
+            run.all_steps().filter(runs_it).count()
+        };
+        match (line, functions.iter().copied().rev().min_by_key(uses)) {
+            (Some((location, function)), _) => Target {
+                label: location.rsplit(['/', '\\']).take(1).collect(),
+                function,
+                location,
+            },
+            (None, Some(function)) => Target {
+                label: function.name.clone(),
+                function: Some(function),
+                location: function.location(function.first_line),
+            },
+            (None, None) => Target {
+                label: self.handler_name().into(),
+                ..Target::default()
+            },
+        }
+    }
+
+    /// Returns the lines behind the step's effects, and the lines of `functions` behind its changes.
+    /// The ones that the sentence talks about come first.
+    fn locations(&self, functions: &[&Function]) -> Vec<String> {
+        let Self { run, step, .. } = *self;
+        let file = self.finding.file.as_deref();
+        let on_file = run
+            .events(step)
+            .filter(|event| file.is_some() && event.file() == file);
+        let unsynced = run.events(step).filter(|event| event.details().is_unsynced);
+        let non_timers = run.events(step).filter(|event| !event.changes_timer());
+        let shown_change = self.best_change().filter(|_| !self.describes_output());
+
+        let of_effect = |effect: &Event| {
+            self.is_worth_locating(effect)
+                .then(|| effect.location().to_string())
+        };
+        let mut locations: Vec<String> = on_file.chain(unsynced).filter_map(of_effect).collect();
+        locations.extend(shown_change.and_then(|change| line_of_change(functions, change)));
+        let effects = self.best_output().into_iter().chain(non_timers);
+        locations.extend(effects.filter_map(of_effect));
+        locations
+    }
+
+    /// Returns false if `effect` is routine, or comes from a shared helper or from provided code.
+    /// In that case, a function's name is more useful than the effect's line.
+    fn is_worth_locating(&self, effect: &Event) -> bool {
+        let run = self.run;
+        let truncates_on_restart =
+            run.is_restart(self.step) && effect.file().is_some() && !effect.details().is_save;
+        if effect.location().is_empty() || truncates_on_restart {
+            return false;
+        }
+        // Async code has no handler that we could name instead.
+        if run.has_steps_chosen_by_lab() {
+            return true;
+        }
+
+        let kinds: BTreeSet<String> = run
+            .trace()
+            .events
+            .iter()
+            .filter(|event| event.kind() == Kind::Send && event.location() == effect.location())
+            .map(|send| run.label_kind(send.label()))
+            .collect();
+        kinds.len() <= MAX_KINDS_PER_SOURCE_LINE && !run.is_provided(effect)
+    }
+
+    /// Names the code of a step in which we saw none of the learner's functions run.
+    fn handler_name(&self) -> &'static str {
+        let Self { run, step, .. } = *self;
+        match run.kind(step) {
+            _ if !run.head(step).calls_handler() => "",
+            _ if run.runs_only_our_code(step) => "our code",
+            Kind::Recv => "on_message",
+            Kind::Op => "on_op",
+            Kind::Timer => "on_timer",
+            Kind::Up => "boot",
+            _ => "on_cancel",
+        }
+    }
+}
+
+/// Returns the `file:line` that made `change`, if only one line of `functions` could have.
+fn line_of_change(functions: &[&Function], change: &Change) -> Option<String> {
+    let mut locations = functions.iter().flat_map(|function| {
+        let lines = function.lines_writing(change).into_iter();
+        lines.map(|line| function.location(line))
+    });
+    locations.next().filter(|_| locations.next().is_none())
+}
