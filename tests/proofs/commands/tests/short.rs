@@ -433,7 +433,8 @@ mod window {
         seat.press(b'i');
         seat.wait_for("Return `left`.");
         copy.edit(LIB, OWN_TODO, "left + 0 * right");
-        seat.wait_for("In the obvious version, `right` is lost.");
+        seat.wait_for("FAILED");
+        seat.wait_for(KEYS);
         seat.press(b'i');
         seat.wait_for("Add them.");
         seat.wait_for("`left` is given.");
@@ -441,6 +442,32 @@ mod window {
         seat.wait_for("You've finished the short course");
         copy.lab("short --leave").ends_with(0);
         seat.wait_for("0 of 3 stages done · 0/45 points");
+    }
+
+    #[test]
+    fn it_explains_the_obvious_version_and_no_other_bug() {
+        let copy = with_course(Copy::of_the_workbook("short_why"));
+        let obvious =
+            "## 1.2 (stage 1): Left\n```diff\n@@ lib.rs add\n- left + right\n+ left\n```\n";
+        copy.write("tests/proofs/labs/toy/obvious.md", obvious);
+        copy.write("book/src/toy/1-sum.md", "Keep the Order.");
+        let check = copy.lab("check short toy");
+        let (_, rest) = check.ends_with(1).out.split_once("then set `").unwrap();
+        let (fingerprints, _) = rest.split_once('`').unwrap();
+        let course = format!("{COURSE}{fingerprints}\n");
+        copy.write("tests/graded/short-course.toml", &course);
+        copy.lab("check short toy").ends_with(0);
+
+        copy.lab("short --yes").ends_with(0);
+        copy.edit(LIB, OWN_TODO, "left + 0 * right");
+        let mut seat = Seat::of(copy.command("watch"));
+        seat.wait_for("In the obvious version, `right` is lost.");
+
+        // This fails the same tests for another reason.
+        copy.edit(LIB, "left + 0 * right", "[left][right as usize]");
+        seat.wait_for("index out of bounds");
+        let screen = seat.wait_for(KEYS);
+        assert!(!screen.contains("obvious version"), "{screen}");
     }
 
     const TWO_OBVIOUS: &str = r#"

@@ -16,6 +16,7 @@ use crate::program::{Builds, not_passed};
 use crate::text::read_text;
 use lab::error::Error;
 use lab_core::build::scratch::Scratch;
+use lab_core::exec::temporary::PrivateDir;
 use lab_core::report::screen;
 use lab_core::run::regressions;
 use lab_core::run::testing::{Filter, Settings};
@@ -23,7 +24,10 @@ use lab_core::short::{self, Step};
 use lab_core::workbook::manifest::{self, Kind, Lab, Stage, Test};
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab_core::workbook::{Workbook, standing};
+use lab_learn::fingerprint;
 use states::Expected;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::slice;
 
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
@@ -54,6 +58,9 @@ fn check_lab(workbook: &Workbook, name: &str, steps: &[Step]) -> Result<bool, Er
     let copies = states.iter().map(|state| state.sources.clone());
     let builds = Builds::new(&scratch, &lab, copies)?;
 
+    let failures = PrivateDir::new()?;
+    let failures = failures.join("");
+    let mut fingerprints: BTreeMap<u32, BTreeSet<String>> = BTreeMap::new();
     let mut previous_failure = None;
     for (index, state) in states.iter().enumerate() {
         let step = state.step;
@@ -62,12 +69,24 @@ fn check_lab(workbook: &Workbook, name: &str, steps: &[Step]) -> Result<bool, Er
         let outcome = match builds.program(index)? {
             Err(err) => Outcome::fail(format!("a state does not compile: {err}")),
             Ok(program) => {
-                let result = &program.run(&[stage], &select_tests(stage, &state.expected))?[0];
+                let settings = Settings {
+                    failures: Some(failures.clone()),
+                    ..select_tests(stage, &state.expected)
+                };
+                let result = &program.run(&[stage], &settings)?[0];
+                if state.expected.has_obvious_version() {
+                    let found = explained_failures(step, result, &failures)?;
+                    fingerprints.entry(step.stage).or_default().extend(found);
+                }
+
                 let outcome = match &state.expected {
                     Expected::ToDo(task) => expect_todo(result, task),
                     Expected::Failure(task) => expect_failure(result, step, task, &page),
                     Expected::DifferentFailure => {
                         expect_different_failure(result, step, &page, previous_failure)
+                    }
+                    Expected::LeftUnfixed(task) => {
+                        expect_caught(result, &format!("the obvious {task} at the end"))
                     }
                     Expected::Pass => expect_pass(result),
                     Expected::Caught(mistake) => expect_caught(result, mistake),
@@ -80,7 +99,33 @@ fn check_lab(workbook: &Workbook, name: &str, steps: &[Step]) -> Result<bool, Er
         let message = format!("{name} {}: {}", stage.number(), outcome.message);
         ok &= report(outcome.ok, "short", &message);
     }
+
+    for step in steps {
+        let found = fingerprints.remove(&step.stage).unwrap_or_default();
+        if found != step.fingerprints {
+            let message = format!(
+                "{name} {}: check that `why` describes these failures, and then set \
+                 `fingerprints = {:?}`",
+                step.stage,
+                Vec::from_iter(found)
+            );
+            ok &= report(false, "short", &message);
+        }
+    }
     Ok(ok)
+}
+
+/// Returns the fingerprints of the failures in `result` that the step's `why` has a text for.
+fn explained_failures(
+    step: &Step,
+    result: &StageResult,
+    failures: &Path,
+) -> Result<Vec<String>, Error> {
+    result
+        .all()
+        .filter(|test| test.verdict == Verdict::Failed && step.why.contains_key(&test.name))
+        .map(|test| fingerprint(test, failures))
+        .collect()
 }
 
 /// Checks that no step borrows a test with random runs from a later stage. Those would slow down

@@ -38,9 +38,10 @@ mod untested;
 mod watch;
 mod window;
 
-// `cargo lab check foreign` and `check hunts` measure what a learner sees.
+// `cargo lab check` uses these to test what a learner sees.
 pub use hunt::judge as judge_hunt;
 pub use opening::{Replayer, explain};
+pub use short::fingerprint::fingerprint;
 pub use window::failure_screen;
 
 use args::BookOptions;

@@ -8,6 +8,7 @@
 //! to repeat one that was interrupted.
 
 pub mod ending;
+pub mod fingerprint;
 pub mod texts;
 
 use crate::test_run::{self, Selection};

@@ -322,6 +322,10 @@ impl<'w> Window<'w> {
                 self.on_book_key();
                 Ok(())
             }
+            b'w' if self.diagram_page().is_some() => {
+                self.open_own_diagram();
+                Ok(())
+            }
             b'l' => list::print(self.workbook, &self.workbook.labs, Some(self.lab)),
             b'n' => self.offer_next(scope),
             b's' if on_screen.is_some() && self.is_first_stage() => {

@@ -35,10 +35,21 @@ pub enum Expected<'s> {
     Failure(&'s str),
     /// Several tasks have their obvious versions. The previous state had only the last of them.
     DifferentFailure,
+    /// This task still has its obvious version, but the step's later tasks are solved.
+    LeftUnfixed(&'s str),
     /// All of the step's tasks are solved.
     Pass,
     /// The step is finished, but has the mistake with this name.
     Caught(String),
+}
+
+impl Expected<'_> {
+    pub fn has_obvious_version(&self) -> bool {
+        matches!(
+            self,
+            Self::Failure(_) | Self::DifferentFailure | Self::LeftUnfixed(_)
+        )
+    }
 }
 
 /// Returns the states of each step in turn. All of `steps` must belong to `lab`.
@@ -92,6 +103,12 @@ pub fn derive<'s>(
         let within_step = further
             .iter()
             .filter(|wrong| is_within_step(wrong, step, reference));
+        for task in attempted {
+            if step.tasks.last() != Some(task) {
+                let sources = with_obvious(finished.clone(), &obvious, &[task]);
+                add(Expected::LeftUnfixed(task), sources);
+            }
+        }
         add(Expected::Pass, Ok(finished.clone()));
         for wrong in planted.chain(within_step) {
             let name = format!("{} ({})", wrong.id, wrong.title);

@@ -193,7 +193,16 @@ impl<'t> Body<'t> {
         );
 
         let attributes = format!("id=\"{attempt_id}\" class=\"short-only short-attempt\"");
-        let story = format!("**Here's what just happened.** {happened}");
+        let mut story = format!("**Here's what just happened.** {happened}");
+        // The diagram would stop at the `todo!` of a later task.
+        if let Some(diagram) = &self.step.ending
+            && self.step.tasks.last().is_some_and(|last| last == task)
+        {
+            story += &format!(
+                "\n\nBefore you fix it, [try your code in a diagram](../{diagram}) in another \
+                 tab. When you save a change, the diagram repeats your moves with the new code."
+            );
+        }
         Ok(format!(
             "\n{}\n{}",
             div(&attributes, &text),

@@ -39,6 +39,8 @@ pub enum Part {
     Hints,
     /// How to see more of a failure.
     Advice,
+    /// The offer of an interactive diagram that runs the failing code.
+    Diagram,
     /// Remarks from the tests that passed, shown below a failure.
     Lessons,
     Next,
@@ -56,7 +58,7 @@ const ALL: usize = usize::MAX;
 /// rest come after it.
 ///
 /// Every part has to be listed, and its limits must not decrease.
-const PRIORITIES: [(Part, usize); 29] = [
+const PRIORITIES: [(Part, usize); 30] = [
     (Part::Header, ALL),
     (Part::Stage, ALL),
     (Part::Top, ALL),
@@ -65,6 +67,7 @@ const PRIORITIES: [(Part, usize); 29] = [
     (Part::Drawing, 9),
     (Part::LookAt, ALL),
     (Part::Hints, 3),
+    (Part::Diagram, ALL),
     (Part::Backtrace, 4),
     (Part::Book, ALL),
     (Part::Files, ALL),

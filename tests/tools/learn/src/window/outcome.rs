@@ -107,7 +107,8 @@ impl Window<'_> {
             match outcome.failure() {
                 Some(test) => {
                     add_failure(layout, self.lab, self.stage, test);
-                    layout.add_prose(Part::Hints, &self.why_obvious_fails(test));
+                    layout.add_prose(Part::Hints, &self.why_obvious_fails(test)?);
+                    layout.add_prose(Part::Diagram, &self.diagram_offer(&outcome.result));
                     layout.add_prose(Part::Lessons, &lessons(&outcome.result));
                 }
                 None => add_tests(layout, &outcome.result),

@@ -41,13 +41,7 @@ impl<'w> Window<'w> {
     /// Opens the replay page if the book is being served, and prints its address.
     pub(super) fn open_diagram(&mut self) {
         if let Some(State::Serving(book)) = &self.book {
-            let address = format!("{book}replay.html");
-            let status = if browser::open(&address) {
-                "opened"
-            } else {
-                "open it in a browser"
-            };
-            print_wrapped(&format!("  diagram   {address}   ({status})\n"));
+            open_in_browser(&format!("{book}replay.html"));
             self.awaits_diagram = false;
         }
     }
@@ -104,4 +98,14 @@ impl<'w> Window<'w> {
         self.show_keys();
         Ok(())
     }
+}
+
+/// Opens a diagram in a browser, and prints its address in case there is none.
+pub(super) fn open_in_browser(address: &str) {
+    let status = if browser::open(address) {
+        "opened"
+    } else {
+        "open it in a browser"
+    };
+    print_wrapped(&format!("  diagram   {address}   ({status})\n"));
 }

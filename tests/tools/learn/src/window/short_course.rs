@@ -5,18 +5,21 @@
 //! it fail before the chapter explains the fix.
 
 use super::question::Action;
-use super::{Scope, Window};
+use super::{Scope, Window, picture};
 use crate::book::State;
+use crate::short::fingerprint::fingerprint;
 use crate::short::{self as command, texts};
 use crate::untested::Untested;
 use lab::chapter::{Chapter, Task};
 use lab::error::Error;
 use lab::notes;
+use lab::style::{Color, paint};
 use lab_core::report::readable::print_wrapped;
+use lab_core::run::trace::failures_dir;
 use lab_core::short::{self, Step};
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::progress::Progress;
-use lab_core::workbook::verdict::TestResult;
+use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab_core::workbook::{Workbook, standing};
 
 impl<'w> Window<'w> {
@@ -142,21 +145,57 @@ impl<'w> Window<'w> {
             .last()
     }
 
-    /// Explains why the step's obvious version fails `test`. Returns an empty string if this isn't
-    /// a step, or if the step has no explanation for this test.
-    pub(super) fn why_obvious_fails(&self, test: &TestResult) -> String {
-        self.short_course_step()
-            .and_then(|step| step.why.get(&test.name))
-            .map(|reason| format!("  In the obvious version, {reason}\n"))
-            .unwrap_or_default()
+    /// Explains why the step's obvious version fails `test`. Returns an empty string unless the
+    /// learner's code has just failed in the same way.
+    pub(super) fn why_obvious_fails(&self, test: &TestResult) -> Result<String, Error> {
+        let Some(step) = self.short_course_step() else {
+            return Ok(String::new());
+        };
+        let Some(reason) = step.why.get(&test.name) else {
+            return Ok(String::new());
+        };
+
+        let failures = failures_dir(self.workbook, &self.lab.name)?;
+        Ok(
+            if step.fingerprints.contains(&fingerprint(test, &failures)?) {
+                format!("  In the obvious version, {reason}\n")
+            } else {
+                String::new()
+            },
+        )
+    }
+
+    /// Returns the page of the interactive diagram that runs the learner's code for this step.
+    pub(super) fn diagram_page(&self) -> Option<&'w String> {
+        self.short_course_step()?.ending.as_ref()
+    }
+
+    /// Offers the step's interactive diagram below a failure. It would stop at a `todo!`, so every
+    /// task has to be written.
+    pub(super) fn diagram_offer(&self, result: &StageResult) -> String {
+        if self.diagram_page().is_none() || self.server.is_none() || result.count(Verdict::Todo) > 0
+        {
+            return String::new();
+        }
+        let offer = "Press w to watch your code in a diagram that follows every save.";
+        format!("  {}\n", paint(Color::Bold, offer))
+    }
+
+    /// Handles the `w` key.
+    pub(super) fn open_own_diagram(&self) {
+        if let Some(page) = self.diagram_page()
+            && let Some(State::Serving(book)) = &self.book
+        {
+            picture::open_in_browser(&format!("{book}{page}"));
+        } else {
+            print_wrapped("  the diagram is in the book, which isn't ready; press b to see why\n");
+        }
     }
 
     /// Returns suggestions for what to do after finishing a step.
     pub(super) fn after_step(&self, progress: &Progress) -> String {
         let mut text = String::new();
-        if let Some(step) = self.short_course_step()
-            && let Some(page) = &step.ending
-        {
+        if let Some(page) = self.diagram_page() {
             let book = match &self.book {
                 Some(State::Serving(address)) => address,
                 _ => "the book's page ",

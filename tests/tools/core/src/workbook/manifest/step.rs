@@ -4,7 +4,7 @@
 use super::{Lab, Stage};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// One stage as the short course presents it, meant to be done in one sitting.
 #[derive(Clone, Debug, Deserialize)]
@@ -21,6 +21,10 @@ pub struct Step {
     /// By test, why that solution fails. It continues the words "In the obvious version,".
     #[serde(default)]
     pub why: BTreeMap<String, String>,
+    /// The fingerprints of the failures that `why` describes. Any other failure of the same test
+    /// comes from another bug. `cargo lab check short` prints them.
+    #[serde(default)]
+    pub fingerprints: BTreeSet<String>,
     /// By task, the existing code that a correct solution needs. It's either provided with the lab,
     /// or *lent*, which means that the short course filled it in.
     #[serde(default)]
