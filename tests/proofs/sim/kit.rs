@@ -25,6 +25,7 @@ mod shrinking;
 mod stops;
 mod stories;
 mod success;
+mod swarm_testing;
 mod timers;
 mod useless_settings;
 mod toys {

@@ -23,6 +23,7 @@
 //! | write a test | [`grade()`], which gives you a [`Test`] |
 //! | list the nodes, and label them in traces | [`Scenario`], [`Show`] |
 //! | add clients | a function from a [`Turn`] to an [`Ask`], with [`Draw`] and [`Retries`] |
+//! | vary the workload between runs (swarm testing) | [`Turn::run`] |
 //! | inject faults | [`Faults`], with [`FaultKind`], [`Strike`], [`After`] and [`Kept`] |
 //! | check responses | [`Linearizable`], given a [`Model`] that implements [`Service`] |
 //! | check liveness and costs | [`Progress`], [`Costs`] |

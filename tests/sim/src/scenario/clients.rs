@@ -132,6 +132,32 @@ pub struct Turn<'a, N: Node> {
     pub nth: u64,
     /// The randomness for this turn. Use [`Draw::again`] if you need more than one number.
     pub draw: Draw,
+    /// The randomness for choices that last a whole run, as in swarm testing. Use [`Draw::again`]
+    /// with a different number for each choice.
+    ///
+    /// It only depends on the seed, so every turn of every client gets the same value, and
+    /// shrinking or replaying the run doesn't change it. That includes the turns in a
+    /// [search](crate::judge::Search), its probes, and a [story](crate::judge::Story). Scripts and
+    /// the explorer don't use the scenario's clients, so they never make these choices.
+    ///
+    /// ```
+    /// # use sim::{*, example::*, judge::*};
+    /// // Bob is busy throughout half of the runs, and takes his time in the others.
+    /// let bob = |turn: &Turn<'_, Server>| {
+    ///     let max_pause = if turn.run.again(1).chance(0.5) { 10 } else { 1_000 };
+    ///     Some(Ask {
+    ///         node: SERVER,
+    ///         op: 500,
+    ///         after: ms(turn.draw.below(max_pause)),
+    ///     })
+    /// };
+    /// let with_bob = scenario().client("Bob", bob);
+    /// # let spec = |seed| RunSpec { seed, ..RunSpec::default() };
+    /// # let is_busy = |seed| run(&with_bob, (), &spec(seed)).calls.len() > 300;
+    /// # assert!((0..10).any(is_busy) && !(0..10).all(is_busy));
+    /// ```
+    #[doc(alias = "swarm testing")]
+    pub run: Draw,
     /// The current true time.
     pub now: SimTime,
     pub(crate) calls: &'a [Call<N::Op, N::Ret>],

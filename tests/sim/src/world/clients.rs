@@ -12,7 +12,7 @@ use crate::time::{SimTime, micros};
 use crate::world::World;
 use crate::world::host::Waiting;
 use crate::world::queue::Scheduled;
-use crate::world::random::CLIENT;
+use crate::world::random::{CLIENT, RUN};
 use crate::world::stream;
 use node::{Addr, Node, OpId};
 use std::ops::Range;
@@ -163,6 +163,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             client,
             nth: self.core.clients[client as usize].nth,
             draw,
+            run: Draw::new(self.core.net.injector.seed, Draw::key(RUN, 0, 0, 0)),
             now: SimTime(self.core.net.now),
             calls: &self.core.net.calls,
         }

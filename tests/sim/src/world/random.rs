@@ -19,6 +19,7 @@ pub(super) const MESSAGE: u8 = 102;
 pub(super) const CLIENT: u8 = 103;
 pub(super) const HANDLER: u8 = 104;
 pub(super) const SEARCH: u8 = 105;
+pub(super) const RUN: u8 = 106;
 
 /// How close to the start or end of its range a biased timeout is.
 const BIAS_WINDOW_MICROS: u64 = 2_000;
