@@ -73,6 +73,11 @@ for (const [index, [file, before]] of STEPS.entries()) {
     await test(step).ends(0, '1 passed');
   });
 }
+await check('every step fails without clients', async () => {
+  const judge = fs.readFileSync('tests/steps/judge.rs', 'utf8');
+  fs.writeFileSync('tests/steps/judge.rs', judge.replace('["Ann", "Bob", "Cem", "Dee"]', '[""; 0]'));
+  await test().ends(101, '0 passed; 4 failed', 'the scenario has no clients').finally(() => fs.writeFileSync('tests/steps/judge.rs', judge));
+});
 for (const name of fs.readdirSync(MISTAKES)) {
   const diff = fs.readFileSync(new URL(name, MISTAKES), 'utf8'), [, step, report] = /^caught by: (\w+), (.+)/m.exec(diff);
   execFileSync('git', ['apply'], { input: diff });
