@@ -1,5 +1,7 @@
 //! Transactions across ideal groups.
 
+mod resends;
+
 use crate::support::budget::{judge_costs, judge_growth, repeat_while_the_state_grows};
 use crate::support::client::{ask_everywhere, attempt, crash, expect, expect_independent};
 use crate::support::client::{expect_to_wait, overdraw_each, play, restart};
@@ -301,6 +303,7 @@ pub fn a_waiting_transaction_stops_only_its_accounts() {
         for down in GROUPS {
             script(t, |run| pass_a_queue(run, down));
         }
+        resends::check_resends(t);
     });
 }
 
@@ -370,6 +373,7 @@ pub fn a_move_during_a_transaction_loses_nothing() {
                 script(t, |run| move_with_lost_messages(run, moment, shard, (from, other)));
             }
         }
+        resends::check_resends_with_moves(t);
     });
 }
 
