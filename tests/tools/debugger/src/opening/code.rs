@@ -5,6 +5,7 @@ use super::sentence::Sentence;
 use crate::format::{Change, Event, Kind};
 use crate::outline::Function;
 use crate::run::Run;
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 /// A source line that sends more kinds of message than this is assumed to be in a helper function.
@@ -33,12 +34,11 @@ impl Sentence<'_> {
                 .find(|function| function.contains(&location));
             (function.is_some() || functions.is_empty()).then_some((location, function.copied()))
         });
-        // A function that runs in most steps says little about this one.
-        let uses = |function: &&Function| {
-            let runs_it = |&step: &usize| run.functions(step).any(|other| other == *function);
-            run.all_steps().filter(runs_it).count()
-        };
-        match (line, functions.iter().copied().rev().min_by_key(uses)) {
+        // The longest function is usually the one that calls the others.
+        let longest = functions
+            .iter()
+            .min_by_key(|function| Reverse(function.last_line.abs_diff(function.first_line)));
+        match (line, longest.copied()) {
             (Some((location, function)), _) => Target {
                 label: location.rsplit(['/', '\\']).take(1).collect(),
                 function,
