@@ -10,6 +10,7 @@
 //!    same suite raises no false alarm.
 //!
 //! `checkers` tests a checker without any runs, on the made-up histories from `small` and `long`.
+//! An instructor's seed key adds those from `secret`.
 //! `spoilers::situations` tests a workload and its faults without a checker, on the correct boards.
 //!
 //! **If you're working on the lab, stay out of `common/spoilers`.** It has the answers.
@@ -37,6 +38,8 @@ pub mod notes;
 pub mod referee;
 #[path = "common/runs.rs"]
 pub mod runs;
+#[path = "common/secret.rs"]
+pub mod secret;
 #[path = "common/server.rs"]
 pub mod server;
 #[path = "common/spoilers/situations.rs"]

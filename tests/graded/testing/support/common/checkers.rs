@@ -4,6 +4,7 @@ use super::drawing::draw;
 use super::long::{self, job_of};
 use super::referee::{self, Promise};
 use super::runs::Check;
+use super::secret::Key;
 use super::small;
 use dist_testing::{Call, Job, Outcome, Violation};
 use sim::Test;
@@ -21,13 +22,26 @@ pub struct Duty {
 }
 
 impl Duty {
-    pub fn small_histories(self) -> impl Iterator<Item = Vec<Call>> {
-        small::histories(self.promises.contains(&Promise::Claims))
+    pub fn has_claims(self) -> bool {
+        self.promises.contains(&Promise::Claims)
     }
 
+    pub fn small_histories(self) -> impl Iterator<Item = Vec<Call>> {
+        small::histories(self.has_claims())
+    }
+
+    pub fn public_histories(self) -> impl Iterator<Item = Vec<Call>> {
+        self.small_histories().chain(long::histories(self.has_claims()))
+    }
+
+    pub fn secret_histories(self, key: Option<Key>) -> impl Iterator<Item = Vec<Call>> {
+        key.into_iter().flat_map(move |key| key.histories(self.has_claims()))
+    }
+
+    /// The examples, the public histories, and those of the test's seed key if it has one.
     pub fn histories(self, examples: &[Vec<Call>]) -> impl Iterator<Item = Vec<Call>> {
-        let long = long::histories(self.promises.contains(&Promise::Claims));
-        examples.iter().cloned().chain(self.small_histories()).chain(long)
+        let secret = self.secret_histories(Key::from_env());
+        examples.iter().cloned().chain(self.public_histories()).chain(secret)
     }
 
     pub fn does_not_count(self) -> String {

@@ -1,17 +1,20 @@
 //! Grades both halves of a test suite: it raises no false alarms, and it catches bugs.
 //!
-//! Most points come from catches, and a catch only counts if the suite raises no false alarm.
-//! Each test is a separate process, so each one checks that again. Those tests always use the
-//! same seeds. A secret seed could only add luck, because the referee confirms every catch.
+//! Most points come from catches, and a catch only counts if the suite passes the stage's
+//! false-alarm test. Each test is a separate process, so each one checks that again.
+//!
+//! The runs on the broken boards always use the same seeds, because secret ones would add luck. A
+//! seed key only adds histories that a correct checker can't get wrong.
 
 use super::checkers::{Duty, MOST_CALLS, check_evidence, rejects_histories};
 use super::drawing::draw;
 use super::lessons::BOARDS;
-use super::referee::Promise;
 use super::runs::{Check, Suite, correct_version, plain_history};
+use super::secret::Key;
 use super::server::{Server, Version};
 use super::situations::{self, Reach};
 use super::{notes, referee};
+use dist_testing::{Call, Violation};
 use sim::{Checker, Step, Test};
 use std::ops::RangeInclusive;
 
@@ -28,6 +31,11 @@ pub const PLENTY: u64 = 8;
 const RARELY: u64 = 10;
 /// The runs on the correct boards, which take turns.
 const CORRECT_RUNS: u64 = 30;
+/// How many of those run twice. The simulator repeats as many in the false-alarm test.
+const REPEATED_RUNS: u64 = 16;
+
+const ONLY_KNOWS_PUBLIC: &str = "this test doesn't count, because your checker finds wrong \
+    responses in the public histories, but misses the same kind in those from the seed key";
 
 /// Runs the suite on the correct boards. An objection is shrunk, drawn and offered for replay.
 #[track_caller]
@@ -83,6 +91,8 @@ pub struct Tally {
     pub line_ran: u64,
     pub wrong_response: u64,
     pub caught: u64,
+    /// The number and the history of each run that was caught.
+    pub catches: Vec<(u64, Vec<Call>)>,
 }
 
 /// Runs the suite on a broken board until it has `enough` catches or is out of runs. The error
@@ -103,6 +113,7 @@ pub fn tally(suite: Suite, board: usize, enough: u64) -> Result<Tally, String> {
                 format!("{problem}\n{}", draw(&named, &[]))
             })?;
             tally.caught += 1;
+            tally.catches.push((tally.runs - 1, history));
         }
     }
     Ok(tally)
@@ -114,9 +125,19 @@ pub fn tally(suite: Suite, board: usize, enough: u64) -> Result<Tally, String> {
 pub fn catches(test: &mut Test, suite: Suite, duty: Duty, board: usize) {
     let verdict = judge_catch(suite, duty, board);
     test.check(verdict.is_ok(), verdict.as_ref().err().map_or("", String::as_str));
+    accepts_secret_runs(test, suite);
     if let Ok(tally) = verdict {
         test.remark(BOARDS[board - 1].1);
         test.remark(margin(&tally));
+    }
+}
+
+/// With a seed key, repeats the runs that the key adds to the false-alarm test. Only the simulator
+/// knows their seeds.
+#[track_caller]
+fn accepts_secret_runs(test: &mut Test, suite: Suite) {
+    if Key::from_env().is_some() {
+        accepts_correct_boards(test, suite);
     }
 }
 
@@ -132,15 +153,15 @@ pub fn margin(&Tally { runs, caught, .. }: &Tally) -> String {
 }
 
 /// Passes if the checker finds every violation in the made-up histories. One that it misses could
-/// give away a board's mistake, so it's only drawn once the suite catches all of `boards`.
+/// give away a board's mistake, so it's only drawn once the workload exposes all of `boards`.
 #[track_caller]
 pub fn misses_nothing(test: &mut Test, suite: Suite, duty: Duty, boards: RangeInclusive<usize>) {
     let misses = duty.histories(&[]).any(|history| duty.miss(suite.check, &history).is_some());
     // A false alarm can hide a wrong response in the same history, so it has to be fixed first.
     test.check(
-        !misses || !duty.is_fair(suite.check, &[]) || catches_all(suite, boards),
-        "your checker misses some wrong responses. Once you've caught every board, this test \
-         shows you one",
+        !misses || !duty.is_fair(suite.check, &[]) || exposes_all(suite, boards),
+        "your checker misses some wrong responses. Once your runs get a wrong response from \
+         every board, this test shows you one",
     );
     rejects_histories(test, suite.check, duty, &[]);
 }
@@ -156,15 +177,16 @@ pub fn reaches_everything(
 ) {
     let gaps = gaps(suite, duty, boards);
     test.check(gaps.is_none(), gaps.unwrap_or_default());
+    accepts_secret_runs(test, suite);
 }
 
 /// Describes what the runs rarely or never reach, with one line per situation. Reaching a
 /// situation is no use to a checker that objects to correct runs, so that's reported first.
 pub fn gaps(suite: Suite, duty: Duty, boards: RangeInclusive<usize>) -> Option<String> {
-    if raises_false_alarm(suite, duty) {
-        return Some(duty.does_not_count());
+    if let Err(reason) = qualify(suite, duty, Key::from_env()) {
+        return Some(reason);
     }
-    let rare = situations::rare(suite, duty.promises.contains(&Promise::Claims), RUNS, CATCHES);
+    let rare = situations::rare(suite, duty.has_claims(), RUNS, CATCHES);
     if rare.is_empty() {
         return None;
     }
@@ -193,33 +215,82 @@ fn catches_all(suite: Suite, mut boards: RangeInclusive<usize>) -> bool {
     boards.all(|board| tally(suite, board, CATCHES).is_ok_and(|it| it.caught == CATCHES))
 }
 
+/// Whether the workload and the faults would catch all of `boards` with a perfect checker.
+pub fn exposes_all(suite: Suite, boards: RangeInclusive<usize>) -> bool {
+    let check = |history: &[Call]| match referee::wrong_calls(history, referee::ALL).first() {
+        Some(&index) => Err(Violation::new("this response is wrong", [index])),
+        None => Ok(()),
+    };
+    catches_all(Suite { check, ..suite }, boards)
+}
+
 /// The tally of a board that's caught, or why the suite doesn't get the points for it.
 pub fn judge_catch(suite: Suite, duty: Duty, board: usize) -> Result<Tally, String> {
+    judge_catch_with_key(suite, duty, board, Key::from_env())
+}
+
+pub fn judge_catch_with_key(
+    suite: Suite,
+    duty: Duty,
+    board: usize,
+    key: Option<Key>,
+) -> Result<Tally, String> {
     let result = tally(suite, board, PLENTY);
     if let Ok(tally) = &result
         && tally.caught < CATCHES
     {
-        return Err(why_it_survived(tally));
+        return Err(why_it_survived(tally, duty));
     }
-    if raises_false_alarm(suite, duty) {
-        return Err(duty.does_not_count());
+    qualify(suite, duty, key)?;
+
+    // `qualify` lets an unfinished checker miss wrong responses, but even that one has to find its
+    // own catches again.
+    let tally = result?;
+    if let Some(key) = key
+        && tally.catches.iter().any(|(_, history)| (suite.check)(&key.retime(history)).is_ok())
+    {
+        return Err(ONLY_KNOWS_PUBLIC.to_string());
     }
-    result
+    Ok(tally)
 }
 
-fn raises_false_alarm(suite: Suite, duty: Duty) -> bool {
-    let objects = |run| (suite.check)(&suite.correct_history(run)).is_err();
-    let is_false_alarm = |history: Vec<_>| duty.false_alarm(suite.check, &history).is_some();
-    (0..CORRECT_RUNS).any(objects) || duty.small_histories().any(is_false_alarm)
+/// Checks what a suite has to get right before its catches and its coverage count.
+fn qualify(suite: Suite, duty: Duty, key: Option<Key>) -> Result<(), String> {
+    for number in 0..CORRECT_RUNS {
+        let run = suite.run(correct_version(number), number);
+        if (suite.check)(&run.history).is_err() {
+            return Err(duty.does_not_count());
+        }
+        if number < REPEATED_RUNS && run != suite.run(correct_version(number), number) {
+            let reason = "this test doesn't count while your workload or your faults aren't \
+                          deterministic: the same seed gave two different runs. Only use `Dice` \
+                          for random choices, and don't iterate over a `HashMap` or a `HashSet`";
+            return Err(reason.to_string());
+        }
+    }
+
+    let mut made_up = duty.public_histories().chain(duty.secret_histories(key));
+    if made_up.any(|history| duty.false_alarm(suite.check, &history).is_some()) {
+        return Err(duty.does_not_count());
+    }
+
+    // A checker that also misses a public history is unfinished, which costs points in another
+    // test. The key must not take away the catches that its author saw.
+    let is_missed = |history: Vec<Call>| duty.miss(suite.check, &history).is_some();
+    if duty.secret_histories(key).any(is_missed) && !duty.public_histories().any(is_missed) {
+        return Err(ONLY_KNOWS_PUBLIC.to_string());
+    }
+    Ok(())
 }
 
 /// Says which part of the suite to work on, and nothing about the mistake.
-fn why_it_survived(tally: &Tally) -> String {
-    let Tally { runs, line_ran, wrong_response, caught } = tally;
+fn why_it_survived(tally: &Tally, duty: Duty) -> String {
+    let Tally { runs, line_ran, wrong_response, caught, .. } = tally;
     if wrong_response > caught {
+        let advice = if duty.has_claims() { ": see the_checker_misses_nothing" } else { "" };
         format!(
             "clients got a wrong response in {wrong_response} of {runs} runs, but your checker \
-             only objected to {caught}"
+             only objected to {caught}{advice}"
         )
     } else if *caught > 0 {
         format!(

@@ -12,12 +12,15 @@ const MOST_OPEN: usize = 20;
 
 /// The same histories every time. Each correct one is followed by copies with one response changed.
 pub fn histories(with_claims: bool) -> impl Iterator<Item = Vec<Call>> {
-    (0..ORIGINALS).flat_map(move |seed| {
-        let mut rolls = Rolls::new(seed);
-        let original = correct(seed, with_claims, &mut rolls);
-        let copies = Vec::from_iter((0..COPIES).map(|_| changed(&original, &mut rolls)));
-        [original].into_iter().chain(copies)
-    })
+    (0..ORIGINALS).flat_map(move |seed| with_copies(seed, with_claims))
+}
+
+/// One correct history, followed by its changed copies.
+pub fn with_copies(seed: u64, with_claims: bool) -> impl Iterator<Item = Vec<Call>> {
+    let mut rolls = Rolls::new(seed);
+    let original = correct(seed, with_claims, &mut rolls);
+    let copies = Vec::from_iter((0..COPIES).map(|_| changed(&original, &mut rolls)));
+    [original].into_iter().chain(copies)
 }
 
 /// A history of a board on one machine, where each call takes effect just as it ends.

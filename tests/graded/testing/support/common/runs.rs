@@ -25,6 +25,7 @@ pub struct Suite {
 }
 
 /// What happened in one run.
+#[derive(PartialEq)]
 pub struct Run {
     pub history: Vec<Call>,
     /// For each call, the server that it went to.

@@ -10,15 +10,17 @@ const PER_LENGTH: u64 = 2_000;
 /// The same histories every time, shortest first. They're about jobs 0 and 1, and their responses
 /// are random, so many of them break a promise.
 pub fn histories(with_claims: bool) -> impl Iterator<Item = Vec<Call>> {
-    (0..MOST_CALLS * PER_LENGTH).map(move |seed| {
-        let mut rolls = Rolls::new(seed);
-        let bars = timeline(1 + seed / PER_LENGTH, &mut rolls);
-        let calls = bars.into_iter().map(|bar| {
-            let op = op(with_claims, &mut rolls);
-            bar.call(op, outcome(op, bar.end, &mut rolls))
-        });
-        calls.collect()
-    })
+    (0..MOST_CALLS * PER_LENGTH).map(move |seed| history(seed, 1 + seed / PER_LENGTH, with_claims))
+}
+
+pub fn history(seed: u64, length: u64, with_claims: bool) -> Vec<Call> {
+    let mut rolls = Rolls::new(seed);
+    let bars = timeline(length, &mut rolls);
+    let calls = bars.into_iter().map(|bar| {
+        let op = op(with_claims, &mut rolls);
+        bar.call(op, outcome(op, bar.end, &mut rolls))
+    });
+    calls.collect()
 }
 
 fn op(with_claims: bool, rolls: &mut Rolls) -> Op {
