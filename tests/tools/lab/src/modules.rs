@@ -36,19 +36,29 @@ impl Module {
 /// Keeps the files that the compiler reads. If we can't tell, because `lib.rs` is missing or a
 /// macro picks the file, all of them stay.
 pub fn compiled(mut sources: Sources) -> Sources {
-    if let Some(reached) = reachable_files(&sources) {
+    if sources.contains_key(Path::new(LIBRARY))
+        && let Some(reached) = reachable_files(&sources)
+    {
         sources.retain(|path, _| reached.contains(path));
     }
     sources
 }
 
+/// Returns the files outside `src` that the library may compile, relative to its package. Returns
+/// `None` if we can't tell, because a macro picks a file.
+pub fn outside_src(sources: &Sources) -> Option<BTreeSet<PathBuf>> {
+    let mut files = reachable_files(sources)?;
+    files.retain(|path| !path.starts_with("src"));
+    Some(files)
+}
+
+/// Returns the files that the library may refer to, even those that aren't in `sources`.
 fn reachable_files(sources: &Sources) -> Option<BTreeSet<PathBuf>> {
-    sources.get(Path::new(LIBRARY))?;
     let mut reached = BTreeSet::new();
     let mut pending = vec![Module::at(Path::new(LIBRARY))];
     while let Some(module) = pending.pop() {
-        if let Some(text) = sources.get(&module.file)
-            && reached.insert(module.file.clone())
+        if reached.insert(module.file.clone())
+            && let Some(text) = sources.get(&module.file)
         {
             pending.extend(submodules(&module, text)?);
         }
@@ -123,7 +133,7 @@ fn unquoted(literal: &str) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
-    use super::compiled;
+    use super::{compiled, outside_src};
     use crate::portable::slashed;
     use crate::skeleton::{self, Sources};
     use std::path::Path;
@@ -206,6 +216,7 @@ mod tests {
         assert!(!labs.is_empty());
         for lab in labs {
             let all = skeleton::derive(&lab).unwrap();
+            assert_eq!(outside_src(&all), Some([].into()));
             let kept = compiled(all.clone());
             assert_eq!(
                 kept.keys().collect::<Vec<_>>(),
