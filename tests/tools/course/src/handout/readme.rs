@@ -34,10 +34,15 @@ pub fn render(root: &Path, labs: &[&Lab], assignments: &Assignments) -> String {
     });
     let own_tests_path = format!("labs/{lab_name}/tests/mine.rs");
     let own_tests = if root.join(&own_tests_path).is_file() {
-        format!(
-            "\nYour own tests go in `{own_tests_path}`. They run against our bugs when your \
-             instructor grades your work."
-        )
+        let are_graded = labs
+            .iter()
+            .any(|lab| lab.name == lab_name && lab.stages.iter().any(|stage| stage.own_tests));
+        let grading = if are_graded {
+            "They run against our bugs when your instructor grades your work."
+        } else {
+            "They aren't graded."
+        };
+        format!("\nYour own tests go in `{own_tests_path}`. {grading}")
     } else {
         String::new()
     };
@@ -88,4 +93,25 @@ The code is under the MIT license. The book's text and figures are under CC BY 4
 [`LICENSE`](LICENSE).
 "
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use lab_core::workbook::Workbook;
+
+    #[test]
+    fn own_tests_are_only_called_graded_in_a_lab_that_grades_them() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+        let workbook = Workbook::at(root.clone()).unwrap();
+        let readme = |lab| {
+            render(
+                &root,
+                &[workbook.lab(lab).unwrap()],
+                &Assignments::default(),
+            )
+        };
+        assert!(readme("lock").contains("mine.rs`. They run against our bugs"));
+        assert!(readme("testing").contains("mine.rs`. They aren't graded."));
+    }
 }
