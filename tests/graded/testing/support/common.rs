@@ -8,6 +8,7 @@
 //! 3. `runs` turns the simulator's calls into a plain history for the learner's checker.
 //! 4. `grading` counts an objection as a catch if `spoilers::referee` agrees with it, and if the
 //!    same suite raises no false alarm.
+//! 5. `reveal` then draws that objection, quotes the faulty lines, and sets up the replay.
 //!
 //! `checkers` tests a checker without any runs, on the made-up histories from `small` and `long`.
 //! An instructor's seed key adds those from `secret`.
@@ -36,6 +37,8 @@ pub mod mistakes;
 pub mod notes;
 #[path = "common/spoilers/referee.rs"]
 pub mod referee;
+#[path = "common/reveal.rs"]
+pub mod reveal;
 #[path = "common/runs.rs"]
 pub mod runs;
 #[path = "common/secret.rs"]

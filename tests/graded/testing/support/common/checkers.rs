@@ -119,7 +119,7 @@ fn first(
 ) -> Option<String> {
     let mut history = histories.find(|history| complaint(history).is_some())?;
     for job in BTreeSet::from_iter(history.iter().filter_map(job_of)) {
-        let shorter = without_job(&history, job);
+        let shorter = with_jobs(&history, |other| other != job);
         if complaint(&shorter).is_some() {
             history = shorter;
         }
@@ -133,11 +133,13 @@ fn first(
     complaint(&history)
 }
 
-fn without_job(history: &[Call], job: Job) -> Vec<Call> {
-    let mut rest = Vec::from_iter(history.iter().filter(|it| job_of(it) != Some(job)).cloned());
+/// Removes the jobs that `keep` rejects from every list, along with the calls about them.
+pub fn with_jobs(history: &[Call], keep: impl Fn(Job) -> bool) -> Vec<Call> {
+    let kept = history.iter().filter(|call| job_of(call).is_none_or(&keep));
+    let mut rest = Vec::from_iter(kept.cloned());
     for call in &mut rest {
         if let Outcome::Listed { jobs, .. } = &mut call.outcome {
-            jobs.retain(|other| *other != job);
+            jobs.retain(|job| keep(*job));
         }
     }
     rest

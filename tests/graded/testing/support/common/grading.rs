@@ -13,7 +13,7 @@ use super::runs::{Check, Suite, correct_version, plain_history};
 use super::secret::Key;
 use super::server::{Server, Version};
 use super::situations::{self, Reach};
-use super::{notes, referee};
+use super::{notes, referee, reveal};
 use dist_testing::{Call, Violation};
 use sim::{Checker, Step, Test};
 use std::ops::RangeInclusive;
@@ -126,10 +126,36 @@ pub fn catches(test: &mut Test, suite: Suite, duty: Duty, board: usize) {
     let verdict = judge_catch(suite, duty, board);
     test.check(verdict.is_ok(), verdict.as_ref().err().map_or("", String::as_str));
     accepts_secret_runs(test, suite);
-    if let Ok(tally) = verdict {
-        test.remark(BOARDS[board - 1].1);
-        test.remark(margin(&tally));
+    let Ok(tally) = verdict else { return };
+
+    // `cargo lab replay` asks for details, and shows the run in which a test fails.
+    if std::env::var_os("LAB_DETAILED").is_some() {
+        test.remark(format!("{}\n{}", reveal::lesson(board), reveal::code(board)));
+        let (run, _) = tally.catches[0];
+        let checker = reveal::WrongResponse::default();
+        test.judge(&reveal::scenarios(suite, board, run), checker, run + 1);
+    } else {
+        test.remark(describe_catch(suite.check, board, &tally));
     }
+}
+
+/// The remark of a catch that counts. `cargo lab` leaves what follows the blank line out of a list
+/// of tests, and keeps a line that starts with `Warning:` on the screen.
+pub fn describe_catch(check: Check, board: usize, tally: &Tally) -> String {
+    let mut lines = vec![reveal::lesson(board)];
+    if tally.caught < PLENTY {
+        lines.push(format!(
+            "Warning: only {} runs caught board {board}. A harmless edit could lose it.",
+            tally.caught
+        ));
+    }
+    lines.push(format!("To watch it: `cargo lab replay testing catches_board_{board}`"));
+
+    lines.push(String::new());
+    lines.extend(reveal::objection(check, &tally.catches[0].1));
+    lines.push(reveal::code(board));
+    lines.push(margin(tally));
+    lines.join("\n")
 }
 
 /// With a seed key, repeats the runs that the key adds to the false-alarm test. Only the simulator
@@ -146,10 +172,7 @@ pub fn margin(&Tally { runs, caught, .. }: &Tally) -> String {
     if caught >= PLENTY {
         return format!("Caught in {caught} of the first {runs} runs.");
     }
-    format!(
-        "Caught in only {caught} of {runs} runs. You need {CATCHES}, so any change to your tests \
-         could lose this board."
-    )
+    format!("Caught in only {caught} of {runs} runs. You need {CATCHES}.")
 }
 
 /// Passes if the checker finds every violation in the made-up histories. One that it misses could

@@ -1,7 +1,7 @@
 //! Every version of the board as one `Node` type, so that the simulator is only compiled once.
 //!
 //! A replay shows a node's fields and the lines that it ran. That's why a correct board never
-//! enters the code in `spoilers`, and why only its replica is printed.
+//! enters the code in `spoilers`, and why only a server's replica is printed.
 
 use super::board::{Design, Msg, Replica, Resend, Response};
 use super::lessons::Mistake;

@@ -2,6 +2,10 @@
 //!
 //! A broken board is the correct one with a [`Planted`] in front of each replica. It handles the
 //! events that its mistake affects, and passes on the rest.
+//!
+//! A learner who catches a board sees its [`faulty_lines`], so keep each mistake in a statement or
+//! a match arm that doesn't mention any other. Every method that sends, responds or syncs has
+//! `#[track_caller]`, so that a replay cites `server.rs` instead of leading the learner here.
 
 use super::board::{FINISHED, Jobs, Msg, Query, Replica, Reply, Response, RoundId, SERVERS, VOTES};
 use super::lessons::Mistake::{self, *};
@@ -34,6 +38,7 @@ pub struct Planted {
 }
 
 impl Planted {
+    #[track_caller]
     pub fn boot(cx: &mut Cx<'_>, replica: &Replica, mistake: Mistake) -> Self {
         // Catching up covers for the missing sync, as long as one server still knows.
         let catches_up = mistake == FinishUnsynced && replica.last_round.0 > 1;
@@ -53,12 +58,15 @@ impl Planted {
         planted
     }
 
+    #[track_caller]
     fn ask_to_catch_up(&self, cx: &mut Cx<'_>) {
         for &server in &self.catching_up_with {
             cx.send(server, Msg::Query(CATCH_UP, Query::Read));
         }
     }
 
+    /// Handles a client's call.
+    #[track_caller]
     pub fn on_op(
         &mut self,
         cx: &mut Cx<'_>,
@@ -113,6 +121,7 @@ impl Planted {
         }
     }
 
+    #[track_caller]
     pub fn on_message(&mut self, cx: &mut Cx<'_>, replica: &mut Replica, from: Addr, msg: Msg) {
         match msg {
             Msg::Query(id, _) if id != CATCH_UP && !self.catching_up_with.is_empty() => {
@@ -121,9 +130,7 @@ impl Planted {
             Msg::Query(id, mut query) => {
                 self.before_query(cx.now(), replica, (from, id), &mut query);
                 for file in replica.apply(cx, &query) {
-                    let skips = (self.mistake, file) == (FinishUnsynced, FINISHED)
-                        || (self.mistake, file) == (VoteUnsynced, VOTES);
-                    if !faulty_if(skips) {
+                    if !faulty_if(self.skips_sync(file)) {
                         cx.disk().sync(file);
                     }
                 }
@@ -144,6 +151,16 @@ impl Planted {
         }
     }
 
+    /// Whether the server replies without syncing the file that it wrote.
+    fn skips_sync(&self, file: &str) -> bool {
+        match self.mistake {
+            FinishUnsynced => file == FINISHED,
+            VoteUnsynced => file == VOTES,
+            _ => false,
+        }
+    }
+
+    /// Runs before the server carries out a query.
     fn before_query(
         &mut self,
         now: LocalTime,
@@ -180,6 +197,7 @@ impl Planted {
         }
     }
 
+    /// Changes the server's reply to a query.
     fn reply_to(&self, replica: &Replica, query: &Query) -> Reply {
         let mut reply = replica.reply_to(query);
         let Jobs { open, finished } = &mut reply.jobs;
@@ -201,6 +219,7 @@ impl Planted {
         reply
     }
 
+    /// Runs before the server counts a reply toward a majority.
     fn before_reply(
         &self,
         now: LocalTime,
@@ -209,10 +228,12 @@ impl Planted {
         reply: &mut Reply,
     ) {
         // A reply that isn't delayed arrives within 20 ms of the restart.
-        let is_old = id.0 < replica.last_round.0 && now - self.booted > ms(20);
-        let newest = replica.rounds.keys().last().copied();
+        let is_from_earlier_boot = id.0 < replica.last_round.0 && now - self.booted > ms(20);
+        let newest_round = replica.rounds.keys().last().copied();
         match (self.mistake, replica.rounds.get_mut(id)) {
-            (TakesOldReplies, _) if faulty_if(is_old) => *id = newest.unwrap_or(*id),
+            (TakesOldReplies, _) if faulty_if(is_from_earlier_boot) => {
+                *id = newest_round.unwrap_or(*id);
+            }
             (OneVoteWins, Some(round)) => {
                 let is_second_vote = !round.replied.is_empty() && !round.replied.contains(&from);
                 if faulty_if(is_second_vote && round.heard.is_taken != reply.is_taken) {
@@ -223,6 +244,8 @@ impl Planted {
         }
     }
 
+    /// Runs when a query has waited too long for a majority.
+    #[track_caller]
     pub fn on_timer(&self, cx: &mut Cx<'_>, replica: &mut Replica, id: RoundId) {
         notes::with(|notes| notes.resent.push((cx.me(), id)));
         if self.mistake == RejectsOnTimeout
@@ -243,4 +266,32 @@ fn adds_of(job: Job) -> usize {
 
 fn claims_by(worker: u32, job: Job) -> usize {
     notes::count(|client, op| client == worker && matches!(op, Op::Claim(it) if it == job))
+}
+
+/// Quotes the code of one mistake from this file: the first statement or match arm that names it in
+/// a documented method, below that method's doc comment.
+pub fn faulty_lines(mistake: Mistake) -> String {
+    let name = format!("{mistake:?}");
+    let mut lines = include_str!("mistakes.rs").lines();
+    let mut comment = None;
+    let (comment, first) = loop {
+        let line = lines.next().expect("a documented method names each mistake");
+        match comment {
+            _ if line.starts_with("    /// ") => comment = Some(line.trim()),
+            _ if matches!(line, "}" | "    }") => comment = None,
+            Some(comment) if line.contains(&name) => break (comment, line),
+            _ => {}
+        }
+    };
+
+    let indent = first.len() - first.trim_start().len();
+    let mut quoted = comment.to_string();
+    for line in [first].into_iter().chain(lines) {
+        let line = line.get(indent..).unwrap_or_default();
+        quoted += &format!("\n{line}");
+        if !line.starts_with(' ') && line.ends_with([',', '}']) {
+            break;
+        }
+    }
+    quoted
 }

@@ -1,0 +1,102 @@
+//! Shows a learner the bug that they caught. Only call this once the catch counts.
+
+use super::checkers::{check_evidence, with_jobs};
+use super::drawing::{draw, end_of};
+use super::lessons::BOARDS;
+use super::long::job_of;
+use super::mistakes::faulty_lines;
+use super::runs::{Check, Suite, correct_version, plain_history};
+use super::server::{Server, Version};
+use super::{notes, referee};
+use dist_testing::{Call, Outcome, Violation};
+use sim::{Checker, Scenario, Step};
+use std::collections::BTreeSet;
+
+/// Any more would push the faulty lines off a small screen.
+const MAX_ADDED_WRITES: usize = 3;
+
+pub fn lesson(board: usize) -> String {
+    format!("Board {board}: {}", BOARDS[board - 1].1)
+}
+
+pub fn code(board: usize) -> String {
+    let lines = faulty_lines(BOARDS[board - 1].0);
+    format!("The faulty lines:\n  {}", lines.replace('\n', "\n  "))
+}
+
+/// Draws what `check` objects to in a history that it has caught, or returns `None` if it no longer
+/// objects. A run has hundreds of calls, so we only keep those about one job if that's enough.
+pub fn objection(check: Check, history: &[Call]) -> Option<String> {
+    let listed = history.iter().flat_map(|call| match &call.outcome {
+        Outcome::Listed { jobs, .. } => jobs.as_slice(),
+        _ => &[],
+    });
+    let jobs = BTreeSet::from_iter(history.iter().filter_map(job_of).chain(listed.copied()));
+
+    let about_one_job = jobs.iter().find_map(|job| {
+        let (message, drawing) = draw_objection(check, &with_jobs(history, |other| other == *job))?;
+        Some(format!("Your checker says \"{message}\" (other jobs left out):\n{drawing}"))
+    });
+    about_one_job.or_else(|| {
+        let (message, drawing) = draw_objection(check, history)?;
+        Some(format!("Your checker says \"{message}\":\n{drawing}"))
+    })
+}
+
+/// Returns the checker's message, and a drawing of the calls that it names. If it only names the
+/// wrong response, we add the latest writes before that one.
+fn draw_objection(check: Check, history: &[Call]) -> Option<(String, String)> {
+    let violation = check(history).err()?;
+    let wrong = referee::wrong_calls(history, referee::ALL);
+    check_evidence(&violation, history, &wrong).ok()?;
+    let Violation { message, calls } = violation;
+    let culprit = *calls.iter().find(|index| wrong.contains(index))?;
+
+    let end = end_of(&history[culprit])?;
+    let is_earlier_write = |call: &Call| job_of(call).is_some() && call.start < end;
+    let mut shown = BTreeSet::from_iter(calls);
+    if shown.len() == 1 {
+        let others = (0..history.len()).rev().filter(|index| *index != culprit);
+        let writes = others.filter(|index| is_earlier_write(&history[*index]));
+        shown.extend(writes.take(MAX_ADDED_WRITES));
+    }
+
+    let rows = Vec::from_iter(shown.iter().map(|index| history[*index].clone()));
+    Some((message, draw(&rows, &[shown.range(..culprit).count()])))
+}
+
+/// Returns scenarios for a judge, of which only number `run` has the broken board. A judge counts
+/// its seeds up from 0, so that's how it gets to the same run as the catch.
+pub fn scenarios(suite: Suite, board: usize, run: u64) -> Vec<Scenario<Server>> {
+    let earlier = (0..run).map(|run| suite.scenario(correct_version(run), run));
+    earlier.chain([suite.scenario(Version::broken(BOARDS[board - 1].0), run)]).collect()
+}
+
+/// Fails a run at its first wrong response, so that the simulator shrinks and records it.
+///
+/// It asks the referee, because a replay has to fail the same way twice, and a correct checker that
+/// uses a `HashMap` may not.
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
+pub struct WrongResponse {
+    has_started: bool,
+}
+
+impl Checker<Server> for WrongResponse {
+    fn after(&mut self, _: &Step<'_, Server>) -> Result<(), sim::Violation> {
+        // Shrinking makes many runs, and the notes of one would change the next.
+        if !std::mem::replace(&mut self.has_started, true) {
+            notes::take();
+        }
+        Ok(())
+    }
+
+    fn at_end(&mut self, step: &Step<'_, Server>) -> Result<(), sim::Violation> {
+        let calls = step.calls();
+        let wrong = referee::wrong_calls(&plain_history(calls), referee::ALL);
+        let Some(call) = wrong.first().map(|index| &calls[*index]) else { return Ok(()) };
+
+        let message = "this is the bug that you caught: the board gives a wrong response";
+        let violation = sim::Violation::new(super::grading::BUG_CAUGHT, message);
+        Err(violation.about([call.id]).since(call.answered().unwrap_or(call.asked)))
+    }
+}
