@@ -7,6 +7,7 @@
 //!
 //! The submodules add the methods that draw the screen and handle individual keys.
 
+mod catches;
 mod compile_error;
 mod failure;
 mod guide;
@@ -28,6 +29,7 @@ use crate::terminal::{CTRL_C, CTRL_D, CTRL_Z, Input, Keys, QUIT};
 use crate::test_run::{self, Selection};
 use crate::untested::Untested;
 use crate::watch::{self, Change};
+use catches::Catches;
 use lab::error::{Error, GOOD};
 use lab::style;
 use lab::waiting_page::OPENED;
@@ -78,6 +80,7 @@ struct Window<'w> {
     /// The points that the header currently shows.
     totals: String,
     untested: Untested,
+    catches: Catches,
     /// The heading of the task that's currently shown.
     task_on_screen: Option<String>,
     /// The outcome that fills the screen, until a key or a save prints something else.
@@ -122,6 +125,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         moved: None,
         totals: String::new(),
         untested: Untested::find(workbook, &standing::load(workbook)?),
+        catches: Catches::new(&standing::load(workbook)?),
         task_on_screen: None,
         outcome_on_screen: None,
         has_failure: false,
@@ -290,6 +294,7 @@ impl<'w> Window<'w> {
 
         // A hunt runs several stages, and shows the last one that ran.
         self.stage = self.lab.stage(result.stage).unwrap_or(self.stage);
+        self.catches.record(&self.lab.name, &result);
         let outcome = Outcome { result, built };
         self.has_failure = outcome.failure().is_some();
         self.has_diagram = outcome.failure().is_some_and(|test| test.replay.is_some());

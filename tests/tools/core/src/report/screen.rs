@@ -71,7 +71,7 @@ pub fn overview(result: &StageResult) -> String {
     for test in &result.tests {
         text += &format_test_row(test, width, &side_note(test));
         text += &costs::table(&test.costs, result.earns_stars());
-        text += &indented(MARGIN, &remarks(test));
+        text += &indented(MARGIN, &brief_remarks(test));
     }
     text
 }
@@ -97,7 +97,10 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
             continue;
         }
 
-        text += &indented(MARGIN, &remarks(test));
+        text += &match result.tests.len() {
+            1 => wrap_indented(NARROW_MARGIN, &remarks(test)),
+            _ => wrap_indented(MARGIN, &brief_remarks(test)),
+        };
         if !test.output.printed.is_empty() {
             let max_lines = lines_per_test.min(lines_left);
             hidden_outputs += usize::from(lines_left == 0);
@@ -379,6 +382,14 @@ pub fn remarks(test: &TestResult) -> String {
         .lines()
         .take(MAX_OUTPUT_LINES)
         .map(|line| console::truncate(&without_codes(line), MAX_REMARK_CHARS) + "\n")
+        .collect()
+}
+
+/// Returns the [`remarks`] up to their first blank line. The rest are too long for a list of tests.
+pub fn brief_remarks(test: &TestResult) -> String {
+    remarks(test)
+        .split_inclusive('\n')
+        .take_while(|line| *line != "\n")
         .collect()
 }
 

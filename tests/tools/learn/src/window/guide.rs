@@ -22,6 +22,9 @@ const MAX_TASK_COLUMNS: usize = 100;
 /// The rows around a task while the tests are built: the header above, and the progress below.
 const ROWS_AROUND_TASK: usize = 9;
 
+/// The page that carries a lab's techniques over to the learner's own systems.
+const AT_WORK: &str = "at-work.md";
+
 impl Window<'_> {
     fn chapter(&self) -> Chapter {
         let pages = standing::pages(self.lab, self.stage);
@@ -255,6 +258,9 @@ impl Window<'_> {
         if name == exercises::SHARDS {
             text +=
                 &format!("  real      Run your bank as nine processes: `cargo lab real {name}`\n");
+        }
+        if self.lab.pages.iter().any(|page| page == AT_WORK) {
+            text += &format!("  read      Take it to work: book/src/{name}/{AT_WORK}\n");
         }
         text
     }

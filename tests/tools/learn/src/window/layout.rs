@@ -18,6 +18,10 @@ pub enum Part {
     Stage,
     /// The rest of that line.
     Files,
+    /// The bug that the learner's tests have caught for the first time.
+    Catch,
+    /// The catches that the learner could easily lose.
+    Warnings,
     /// The summary of the test results.
     Top,
     /// One line for each test.
@@ -41,7 +45,7 @@ pub enum Part {
     Advice,
     /// The offer of an interactive diagram that runs the failing code.
     Diagram,
-    /// Remarks from the tests that passed, shown below a failure.
+    /// The first lines of the learner's other catches.
     Lessons,
     Next,
     Task,
@@ -58,12 +62,13 @@ const ALL: usize = usize::MAX;
 /// rest come after it.
 ///
 /// Every part has to be listed, and its limits must not decrease.
-const PRIORITIES: [(Part, usize); 30] = [
+const PRIORITIES: [(Part, usize); 34] = [
     (Part::Header, ALL),
     (Part::Stage, ALL),
     (Part::Top, ALL),
     (Part::Verdict, 5),
     (Part::Next, ALL),
+    (Part::Catch, 5),
     (Part::Drawing, 9),
     (Part::LookAt, ALL),
     (Part::Hints, 3),
@@ -77,6 +82,9 @@ const PRIORITIES: [(Part, usize); 30] = [
     (Part::Outlook, ALL),
     (Part::Advice, 1),
     (Part::Questions, 5),
+    (Part::Verdict, 8),
+    (Part::Catch, ALL),
+    (Part::Warnings, ALL),
     (Part::Verdict, ALL),
     (Part::Drawing, ALL),
     (Part::Hints, ALL),

@@ -23,9 +23,6 @@ use std::slice;
 /// How many passing tests go above the to-dos, so that a long list can't hide the first success.
 const MAX_PASSED_ON_TOP: usize = 2;
 
-/// A longer remark is a chart, whose first line makes no sense alone.
-const MAX_LESSON_LINES: usize = 2;
-
 /// The result of building and testing the window's stage.
 pub(super) struct Outcome {
     pub(super) result: StageResult,
@@ -109,7 +106,6 @@ impl Window<'_> {
                     add_failure(layout, self.lab, self.stage, test);
                     layout.add_prose(Part::Hints, &self.why_obvious_fails(test)?);
                     layout.add_prose(Part::Diagram, &self.diagram_offer(&outcome.result));
-                    layout.add_prose(Part::Lessons, &lessons(&outcome.result));
                 }
                 None => add_tests(layout, &outcome.result),
             }
@@ -119,6 +115,7 @@ impl Window<'_> {
             }
         }
 
+        self.catches.add_to(layout, &self.lab.name, &outcome.result);
         if layout.has(Part::Tests) && layout.height() > room {
             layout.add_prose(Part::Next, &command_for_all_tests(self.lab, self.stage));
         }
@@ -210,22 +207,4 @@ fn add_tests(layout: &mut Layout, result: &StageResult) {
     for test in listed.tests.iter().rev() {
         add_printed(layout, test);
     }
-}
-
-/// Returns the first line of each passing test's remarks, if they're short. Later tests go first,
-/// because the end may be cut off.
-fn lessons(result: &StageResult) -> String {
-    let remarks: Vec<String> = result
-        .tests
-        .iter()
-        .rev()
-        .filter(|test| test.verdict == Verdict::Passed)
-        .map(screen::remarks)
-        .collect();
-    remarks
-        .iter()
-        .filter(|remark| remark.lines().count() <= MAX_LESSON_LINES)
-        .filter_map(|remark| remark.lines().next())
-        .map(|line| format!("  ok  {line}\n"))
-        .collect()
 }

@@ -1,0 +1,156 @@
+//! Shows what a learner's tests have caught in the testing lab, with the newest catch first.
+//!
+//! A *catch* is a passing test whose remarks have a summary, a blank line, and details:
+//!
+//! ```text
+//! Board 5: It stores IDs in 16 bits.
+//! Warning: only 4 runs caught board 5. A harmless edit could lose it.
+//!
+//! Your checker says "job 0 is listed, but nobody added it":
+//! ```
+//!
+//! A new catch is shown in full. After that, it only keeps its first line and its warning.
+
+use super::layout::{Layout, Part};
+use lab::style::{Color, paint};
+use lab_core::report::screen;
+use lab_core::workbook::progress::Progress;
+use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
+use std::cmp::Reverse;
+
+const WARNING: &str = "Warning: ";
+const MARGIN: &str = "       ";
+
+/// Remembers the order in which tests first passed.
+#[derive(Default)]
+pub(super) struct Catches {
+    /// The lab and the name of each test that has ever passed, oldest first. We don't know the
+    /// order of those that passed before the window opened.
+    passed: Vec<(String, String)>,
+    /// How many of them passed before the latest run.
+    old: usize,
+}
+
+impl Catches {
+    pub(super) fn new(progress: &Progress) -> Catches {
+        let mut passed = Vec::new();
+        for (lab, stages) in &progress.labs {
+            let tests = stages.values().flat_map(|stage| &stage.tests);
+            let names = tests.filter(|(_, has_passed)| **has_passed);
+            passed.extend(names.map(|(name, _)| (lab.clone(), name.clone())));
+        }
+        let old = passed.len();
+        Catches { passed, old }
+    }
+
+    /// Records the tests that passed for the first time in `result`.
+    pub(super) fn record(&mut self, lab: &str, result: &StageResult) {
+        self.old = self.passed.len();
+        for test in &result.tests {
+            if test.verdict == Verdict::Passed && self.position(lab, test).is_none() {
+                self.passed.push((lab.to_string(), test.name.clone()));
+            }
+        }
+    }
+
+    fn position(&self, lab: &str, test: &TestResult) -> Option<usize> {
+        self.passed
+            .iter()
+            .position(|(its_lab, name)| its_lab == lab && *name == test.name)
+    }
+
+    /// Adds the newest catch if the latest run made it, and every warning. It also lists the other
+    /// catches, unless the screen has a list of tests.
+    pub(super) fn add_to(&self, layout: &mut Layout, lab: &str, result: &StageResult) {
+        let mut catches: Vec<&TestResult> = result.tests.iter().collect();
+        catches.retain(|test| is_catch(test));
+        catches.sort_by_key(|test| Reverse(self.position(lab, test)));
+
+        for (index, test) in catches.into_iter().enumerate() {
+            let remarks = screen::remarks(test);
+            let mut lines = remarks.lines().filter(|line| !line.is_empty());
+            let lesson = lines.next().unwrap_or_default();
+            let is_new = self.position(lab, test) >= Some(self.old);
+            let label = if is_new { "new" } else { "ok " };
+            let heading = format!("  {}  {lesson}\n", paint(Color::Green, label));
+
+            if is_new && index == 0 {
+                // A finished stage's list of tests would only repeat the catches.
+                layout.remove(Part::Tests);
+                layout.add_prose(Part::Catch, &heading);
+                for line in lines {
+                    layout.add_quoted(Part::Catch, MARGIN, line);
+                }
+                continue;
+            }
+            for warning in lines.filter(|line| line.starts_with(WARNING)) {
+                let warning = paint(Color::Yellow, warning);
+                layout.add_prose(Part::Warnings, &format!("  {warning}\n"));
+            }
+            if !layout.has(Part::Tests) {
+                layout.add_prose(Part::Lessons, &heading);
+            }
+        }
+    }
+}
+
+fn is_catch(test: &TestResult) -> bool {
+    test.verdict == Verdict::Passed && screen::remarks(test) != screen::brief_remarks(test)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use lab::style::without_colors;
+    use lab_core::workbook::points::Points;
+
+    /// Records a run that catches these boards, of which 2 is rare, and returns its screen.
+    fn screen_after(catches: &mut Catches, boards: &[u32]) -> String {
+        let none = Points::default();
+        let test = |board: &u32| {
+            let name = format!("catches_board_{board}");
+            let mut test = TestResult::blank(&name, "", none, Verdict::Passed, String::new());
+            let warning = if *board == 2 { "Warning: rare\n" } else { "" };
+            test.output.remarks = format!("Board {board}\n{warning}\ndrawing {board}\n");
+            test
+        };
+        let result = StageResult {
+            stage: 2,
+            title: String::new(),
+            points: none,
+            max: none,
+            hints_used: 0,
+            tests: boards.iter().map(test).collect(),
+            stars: Vec::new(),
+        };
+
+        catches.record("testing", &result);
+        let mut layout = Layout::new(80);
+        catches.add_to(&mut layout, "testing", &result);
+        without_colors(&layout.render(24))
+    }
+
+    #[test]
+    fn the_newest_catch_comes_first_and_is_shown_in_full_once() {
+        let mut catches = Catches::default();
+        screen_after(&mut catches, &[3]);
+        assert_eq!(
+            screen_after(&mut catches, &[1, 3]),
+            "  new  Board 1\n       drawing 1\n  ok   Board 3\n"
+        );
+
+        // A compiler error in between doesn't make them new again.
+        screen_after(&mut catches, &[]);
+        assert_eq!(
+            screen_after(&mut catches, &[1, 3]),
+            "  ok   Board 1\n  ok   Board 3\n"
+        );
+    }
+
+    #[test]
+    fn a_warning_outlasts_its_catch() {
+        let mut catches = Catches::default();
+        screen_after(&mut catches, &[2]);
+        assert!(screen_after(&mut catches, &[1, 2]).contains("drawing 1\n  Warning: rare\n"));
+    }
+}
