@@ -4,8 +4,10 @@
 #[path = "../../../graded/testing/support.rs"]
 mod support;
 
+mod gate;
 mod model;
 mod pages;
+mod reveal;
 // The skeleton's suite for stage 3. Its `crate::` paths lead to the reference, through the import
 // below.
 #[allow(unused_variables)]
@@ -128,8 +130,9 @@ fn recognizing_a_broken_board_earns_nothing() {
     thread_local! {
         static CORRECT: RefCell<Vec<Vec<Call>>> = RefCell::default();
     }
-    CORRECT.set((0..RUNS).map(|run| STAGE_2.correct_history(run)).collect());
-    // It knows every run of the correct boards by heart, and lets the small histories pass.
+    let runs = (0..RUNS).map(|run| STAGE_2.correct_history(run));
+    CORRECT.set(runs.chain(long::histories(false)).collect());
+    // It knows the correct boards' runs and the long histories by heart, and lets small ones pass.
     let check = |history: &[Call]| {
         let is_known = CORRECT.with_borrow(|all| all.iter().any(|known| known == history));
         match is_known || history.len() < 10 {
