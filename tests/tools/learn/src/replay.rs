@@ -81,13 +81,13 @@ fn replay_own_test(workbook: &Workbook, args: &args::Replay) -> Result<Option<Te
     )
 }
 
-/// Replays the last failure, for the `r` and `p` keys. Setting `cancel` stops it without an error.
-pub fn replay_last(workbook: &Workbook, is_quiet: bool, cancel: &AtomicBool) -> Result<(), Error> {
-    let args = args::Replay {
-        is_quiet,
-        ..args::Replay::default()
-    };
-    match replay_graded_test(workbook, &args, cancel) {
+/// Replays a graded test for the `r` and `p` keys. Setting `cancel` stops it without an error.
+pub fn replay_for_key(
+    workbook: &Workbook,
+    args: &args::Replay,
+    cancel: &AtomicBool,
+) -> Result<(), Error> {
+    match replay_graded_test(workbook, args, cancel) {
         Err(_) if cancel.load(Ordering::Relaxed) => Ok(()),
         result => result.map(|_result| ()),
     }
@@ -188,7 +188,7 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
 }
 
 const NO_TRACE: &str =
-    "  (no trace: this test doesn't use the simulator. To see more, add a `println!`)\n";
+    "  (no trace: this test didn't record a simulated run. To see more, add a `println!`)\n";
 
 /// If `word` names a stage and not a test, returns the stage's first test with a recorded failure,
 /// or fails if there's none. Otherwise returns `word`.

@@ -89,6 +89,8 @@ struct Window<'w> {
     has_failure: bool,
     /// Whether the last failure has a run that `p` can draw.
     has_diagram: bool,
+    /// The test of a new catch, which `r` and `p` replay if no simulated run has failed.
+    catch_to_replay: Option<String>,
     /// Whether the learner pressed `p`, and is waiting for the replay or for the book.
     awaits_diagram: bool,
     /// `None` if the terminal isn't interactive, in which case we only append to the output.
@@ -130,6 +132,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         outcome_on_screen: None,
         has_failure: false,
         has_diagram: false,
+        catch_to_replay: None,
         awaits_diagram: false,
         keys: interactive.then(|| Keys::listen(sender.clone(), Event::Input)),
     };
@@ -234,6 +237,7 @@ impl<'w> Window<'w> {
         self.outcome_on_screen = None;
         self.has_failure = false;
         self.has_diagram = false;
+        self.catch_to_replay = None;
         self.awaits_diagram = false;
         if let Err(error) = self.workbook.require_lib(&self.lab.name) {
             return print_wrapped(&format!("  {error}\n"));
@@ -297,7 +301,12 @@ impl<'w> Window<'w> {
         self.catches.record(&self.lab.name, &result);
         let outcome = Outcome { result, built };
         self.has_failure = outcome.failure().is_some();
-        self.has_diagram = outcome.failure().is_some_and(|test| test.replay.is_some());
+        let has_failed_run = outcome.failure().is_some_and(|test| test.replay.is_some());
+        let catch = self.catches.newest(&self.lab.name, &outcome.result);
+        self.catch_to_replay = catch
+            .filter(|_| !has_failed_run)
+            .map(|test| test.name.clone());
+        self.has_diagram = has_failed_run || self.catch_to_replay.is_some();
 
         if self.keys.is_none() {
             return self.print_outcome(&outcome);

@@ -149,7 +149,7 @@ pub fn describe_catch(check: Check, board: usize, tally: &Tally) -> String {
             tally.caught
         ));
     }
-    lines.push(format!("To watch it: `cargo lab replay testing catches_board_{board}`"));
+    lines.push(format!("To replay this bug: `cargo lab replay testing catches_board_{board}`"));
 
     lines.push(String::new());
     lines.extend(reveal::objection(check, &tally.catches[0].1));

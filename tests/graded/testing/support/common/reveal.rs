@@ -12,8 +12,8 @@ use dist_testing::{Call, Outcome, Violation};
 use sim::{Checker, Scenario, Step};
 use std::collections::BTreeSet;
 
-/// Any more would push the faulty lines off a small screen.
-const MAX_ADDED_WRITES: usize = 3;
+/// We only add calls to a drawing up to this many rows, to leave room for the faulty lines.
+const MAX_ROWS: usize = 4;
 
 pub fn lesson(board: usize) -> String {
     format!("Board {board}: {}", BOARDS[board - 1].1)
@@ -35,7 +35,7 @@ pub fn objection(check: Check, history: &[Call]) -> Option<String> {
 
     let about_one_job = jobs.iter().find_map(|job| {
         let (message, drawing) = draw_objection(check, &with_jobs(history, |other| other == *job))?;
-        Some(format!("Your checker says \"{message}\" (other jobs left out):\n{drawing}"))
+        Some(format!("Your checker says \"{message}\" (some calls left out):\n{drawing}"))
     });
     about_one_job.or_else(|| {
         let (message, drawing) = draw_objection(check, history)?;
@@ -43,22 +43,24 @@ pub fn objection(check: Check, history: &[Call]) -> Option<String> {
     })
 }
 
-/// Returns the checker's message, and a drawing of the calls that it names. If it only names the
-/// wrong response, we add the latest writes before that one.
+/// Returns the checker's message, and a drawing of the calls that it names. A checker needn't name
+/// the call that set up the bug, so we add the latest writes before the wrong response.
 fn draw_objection(check: Check, history: &[Call]) -> Option<(String, String)> {
     let violation = check(history).err()?;
     let wrong = referee::wrong_calls(history, referee::ALL);
     check_evidence(&violation, history, &wrong).ok()?;
     let Violation { message, calls } = violation;
-    let culprit = *calls.iter().find(|index| wrong.contains(index))?;
+    // If a job was granted twice, both claims are wrong, but the second one shows it.
+    let wrong_and_named = calls.iter().copied().filter(|index| wrong.contains(index));
+    let culprit = wrong_and_named.max_by_key(|index| end_of(&history[*index]))?;
 
     let end = end_of(&history[culprit])?;
     let is_earlier_write = |call: &Call| job_of(call).is_some() && call.start < end;
     let mut shown = BTreeSet::from_iter(calls);
-    if shown.len() == 1 {
-        let others = (0..history.len()).rev().filter(|index| *index != culprit);
-        let writes = others.filter(|index| is_earlier_write(&history[*index]));
-        shown.extend(writes.take(MAX_ADDED_WRITES));
+    for index in (0..history.len()).rev() {
+        if shown.len() < MAX_ROWS && is_earlier_write(&history[index]) {
+            shown.insert(index);
+        }
     }
 
     let rows = Vec::from_iter(shown.iter().map(|index| history[*index].clone()));
@@ -95,7 +97,7 @@ impl Checker<Server> for WrongResponse {
         let wrong = referee::wrong_calls(&plain_history(calls), referee::ALL);
         let Some(call) = wrong.first().map(|index| &calls[*index]) else { return Ok(()) };
 
-        let message = "this is the bug that you caught: the board gives a wrong response";
+        let message = "this is the bug that you caught, in a shorter run: the response is wrong";
         let violation = sim::Violation::new(super::grading::BUG_CAUGHT, message);
         Err(violation.about([call.id]).since(call.answered().unwrap_or(call.asked)))
     }

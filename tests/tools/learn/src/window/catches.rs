@@ -29,6 +29,10 @@ pub(super) struct Catches {
     passed: Vec<(String, String)>,
     /// How many of them passed before the latest run.
     old: usize,
+    /// The catches of the latest run that compiled, each with its test's name and its label.
+    current: Vec<(String, String)>,
+    /// The labels of the catches that the latest run lost.
+    lost: Vec<String>,
 }
 
 impl Catches {
@@ -40,10 +44,14 @@ impl Catches {
             passed.extend(names.map(|(name, _)| (lab.clone(), name.clone())));
         }
         let old = passed.len();
-        Catches { passed, old }
+        Catches {
+            passed,
+            old,
+            ..Catches::default()
+        }
     }
 
-    /// Records the tests that passed for the first time in `result`.
+    /// Records the tests that passed for the first time in `result`, and the catches that it lost.
     pub(super) fn record(&mut self, lab: &str, result: &StageResult) {
         self.old = self.passed.len();
         for test in &result.tests {
@@ -51,6 +59,29 @@ impl Catches {
                 self.passed.push((lab.to_string(), test.name.clone()));
             }
         }
+
+        let has_failed = |name: &str| {
+            let mut tests = result.tests.iter();
+            tests.any(|test| test.name == name && test.verdict == Verdict::Failed)
+        };
+        let lost = self.current.iter().filter(|(name, _)| has_failed(name));
+        self.lost = lost.map(|(_, label)| label.clone()).collect();
+        if result.count(Verdict::NotBuilt) == 0 {
+            let catches = result.tests.iter().filter(|test| is_catch(test));
+            self.current = catches
+                .map(|test| (test.name.clone(), label(test)))
+                .collect();
+        }
+    }
+
+    /// Returns the catch that the screen shows in full, if the latest run made one.
+    pub(super) fn newest<'r>(&self, lab: &str, result: &'r StageResult) -> Option<&'r TestResult> {
+        let mut catches = result.tests.iter();
+        catches.rfind(|test| is_catch(test) && self.is_new(lab, test))
+    }
+
+    fn is_new(&self, lab: &str, test: &TestResult) -> bool {
+        self.position(lab, test) >= Some(self.old)
     }
 
     fn position(&self, lab: &str, test: &TestResult) -> Option<usize> {
@@ -66,13 +97,23 @@ impl Catches {
         catches.retain(|test| is_catch(test));
         catches.sort_by_key(|test| Reverse(self.position(lab, test)));
 
+        // Their own lines may not fit, so these two get a row each.
+        let also_new = catches.iter().skip(1).filter(|test| self.is_new(lab, test));
+        let also_new: Vec<String> = also_new.map(|test| label(test)).collect();
+        for (heading, labels) in [("Also new", &also_new), ("No longer caught", &self.lost)] {
+            if !labels.is_empty() {
+                let line = format!("  {heading}: {}\n", labels.join(", "));
+                layout.add_verbatim(Part::CatchNotes, &line);
+            }
+        }
+
         for (index, test) in catches.into_iter().enumerate() {
             let remarks = screen::remarks(test);
             let mut lines = remarks.lines().filter(|line| !line.is_empty());
             let lesson = lines.next().unwrap_or_default();
-            let is_new = self.position(lab, test) >= Some(self.old);
-            let label = if is_new { "new" } else { "ok " };
-            let heading = format!("  {}  {lesson}\n", paint(Color::Green, label));
+            let is_new = self.is_new(lab, test);
+            let status = if is_new { "new" } else { "ok " };
+            let heading = format!("  {}  {lesson}\n", paint(Color::Green, status));
 
             if is_new && index == 0 {
                 // A finished stage's list of tests would only repeat the catches.
@@ -94,6 +135,12 @@ impl Catches {
     }
 }
 
+/// Returns the start of a catch's summary, such as `Board 5`.
+fn label(test: &TestResult) -> String {
+    let remarks = screen::remarks(test);
+    remarks.split([':', '\n']).take(1).collect()
+}
+
 fn is_catch(test: &TestResult) -> bool {
     test.verdict == Verdict::Passed && screen::remarks(test) != screen::brief_remarks(test)
 }
@@ -104,11 +151,19 @@ mod tests {
     use lab::style::without_colors;
     use lab_core::workbook::points::Points;
 
-    /// Records a run that catches these boards, of which 2 is rare, and returns its screen.
+    /// Records a run that catches these of four boards, of which 2 is rare, and returns its screen.
+    /// Without any, the code doesn't compile.
     fn screen_after(catches: &mut Catches, boards: &[u32]) -> String {
         let none = Points::default();
         let test = |board: &u32| {
             let name = format!("catches_board_{board}");
+            if !boards.contains(board) {
+                let verdict = match boards {
+                    [] => Verdict::NotBuilt,
+                    _ => Verdict::Failed,
+                };
+                return TestResult::blank(&name, "", none, verdict, String::new());
+            }
             let mut test = TestResult::blank(&name, "", none, Verdict::Passed, String::new());
             let warning = if *board == 2 { "Warning: rare\n" } else { "" };
             test.output.remarks = format!("Board {board}\n{warning}\ndrawing {board}\n");
@@ -120,7 +175,7 @@ mod tests {
             points: none,
             max: none,
             hints_used: 0,
-            tests: boards.iter().map(test).collect(),
+            tests: [1, 2, 3, 4].iter().map(test).collect(),
             stars: Vec::new(),
         };
 
@@ -145,6 +200,16 @@ mod tests {
             screen_after(&mut catches, &[1, 3]),
             "  ok   Board 1\n  ok   Board 3\n"
         );
+    }
+
+    #[test]
+    fn the_other_new_catches_and_the_lost_ones_are_named() {
+        let mut catches = Catches::default();
+        screen_after(&mut catches, &[1]);
+        screen_after(&mut catches, &[]);
+        let screen = screen_after(&mut catches, &[3, 4]);
+        let expected = "drawing 4\n  Also new: Board 3\n  No longer caught: Board 1\n";
+        assert!(screen.contains(expected), "{screen}");
     }
 
     #[test]

@@ -20,6 +20,8 @@ pub enum Part {
     Files,
     /// The bug that the learner's tests have caught for the first time.
     Catch,
+    /// Which other catches are new or lost, and how to see all of the newest.
+    CatchNotes,
     /// The catches that the learner could easily lose.
     Warnings,
     /// The summary of the test results.
@@ -62,13 +64,14 @@ const ALL: usize = usize::MAX;
 /// rest come after it.
 ///
 /// Every part has to be listed, and its limits must not decrease.
-const PRIORITIES: [(Part, usize); 34] = [
+const PRIORITIES: [(Part, usize); 35] = [
     (Part::Header, ALL),
     (Part::Stage, ALL),
     (Part::Top, ALL),
     (Part::Verdict, 5),
     (Part::Next, ALL),
     (Part::Catch, 5),
+    (Part::CatchNotes, ALL),
     (Part::Drawing, 9),
     (Part::LookAt, ALL),
     (Part::Hints, 3),

@@ -116,6 +116,13 @@ impl Window<'_> {
         }
 
         self.catches.add_to(layout, &self.lab.name, &outcome.result);
+        if let Some(test) = self.catches.newest(&self.lab.name, &outcome.result)
+            && layout.height() > room
+        {
+            let command = format!("cargo lab test {} {}", self.lab.name, test.name);
+            let advice = format!("  `{command}` shows this catch in full.\n");
+            layout.add_prose(Part::CatchNotes, &advice);
+        }
         if layout.has(Part::Tests) && layout.height() > room {
             layout.add_prose(Part::Next, &command_for_all_tests(self.lab, self.stage));
         }

@@ -6,7 +6,7 @@
 
 use super::{Event, Scope, Window};
 use crate::book::State;
-use crate::replay;
+use crate::{args, replay};
 use lab::browser;
 use lab::error::Error;
 use lab_core::report::readable::print_wrapped;
@@ -62,15 +62,22 @@ impl<'w> Window<'w> {
         }
     }
 
-    /// Replays the last failure in another thread. Nothing else may be running. A quiet replay
+    /// Replays the last failure or a new catch in another thread. Nothing else may be running. A quiet replay
     /// updates the replay page without printing the run.
     fn start_replay(&mut self, scope: Scope<'_, 'w>, is_quiet: bool) {
         let cancel = Arc::new(AtomicBool::new(false));
         self.running = Some(Arc::clone(&cancel));
         let sender = self.sender.clone();
         let workbook = self.workbook;
+        let test = self.catch_to_replay.clone();
+        let args = args::Replay {
+            lab: test.is_some().then(|| self.lab.name.clone()),
+            test,
+            is_quiet,
+            ..args::Replay::default()
+        };
         scope.spawn(move || {
-            let result = replay::replay_last(workbook, is_quiet, &cancel);
+            let result = replay::replay_for_key(workbook, &args, &cancel);
             // The event loop may have ended.
             let _ = sender.send(Event::Replayed(result));
         });
