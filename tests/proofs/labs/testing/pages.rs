@@ -33,6 +33,7 @@ fn each_history_breaks_the_promises_that_its_comment_names() {
 fn the_model_on_the_last_page_is_the_one_that_we_compile() {
     let page = include_str!("../../../../book/src/testing/at-work.md");
     let squeezed = |code: &str| String::from_iter(code.split_whitespace());
-    let listing = squeezed(between(page, "```rust,ignore\n", "```"));
+    let (_, section) = page.split_once("## When a model is shorter").unwrap();
+    let listing = squeezed(between(section, "```rust,ignore\n", "```"));
     assert!(squeezed(include_str!("model.rs")).contains(&listing));
 }
