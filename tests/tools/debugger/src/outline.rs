@@ -37,16 +37,14 @@ impl Function {
     }
 
     /// Returns the lines that could have made `change`. We only know the fields' names, so for
-    /// `locks[7].token`, these are the lines that write any `token` or, failing that, any `locks`.
+    /// `locks[7].token`, these are the lines that write any `token`.
     pub(crate) fn lines_writing(&self, change: &Change) -> Vec<usize> {
-        let lines_for = |field: &str| -> Vec<usize> {
-            let writes = self.writes.iter().filter(|(name, _)| name == field);
-            writes.map(|(_, line)| *line).collect()
-        };
         let path = change.field();
-        let mut candidates = path.rsplit('.').map(lines_for);
-        candidates
-            .find(|lines| !lines.is_empty())
-            .unwrap_or_default()
+        let field = path.rsplit('.').next();
+        self.writes
+            .iter()
+            .filter(|(name, _)| Some(name.as_str()) == field)
+            .map(|(_, line)| *line)
+            .collect()
     }
 }

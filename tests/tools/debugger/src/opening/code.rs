@@ -66,7 +66,9 @@ impl Sentence<'_> {
             .filter(|event| file.is_some() && event.file() == file);
         let unsynced = run.events(step).filter(|event| event.details().is_unsynced);
         let non_timers = run.events(step).filter(|event| !event.changes_timer());
-        let shown_change = self.best_change().filter(|_| !self.describes_output());
+        // An essential remark is about an effect, and may take the change's place in the sentence.
+        let is_about_effect = self.describes_output() || self.essential_remark().is_some();
+        let shown_change = self.best_change().filter(|_| !is_about_effect);
 
         let of_effect = |effect: &Event| {
             self.is_worth_locating(effect)

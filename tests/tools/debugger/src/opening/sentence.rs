@@ -197,7 +197,7 @@ impl Sentence<'_> {
     }
 
     /// Returns the remark that explains why the step was chosen, if it needs one.
-    fn essential_remark(&self) -> Option<String> {
+    pub(super) fn essential_remark(&self) -> Option<String> {
         let finding = self.finding;
         self.damage_remark()
             .or_else(|| self.durability_remark())

@@ -92,6 +92,16 @@ fn names_a_function_if_several_of_its_lines_could_have_made_the_change() {
 }
 
 #[test]
+fn does_not_blame_a_line_that_writes_the_map_around_a_changed_field() {
+    let mut run = sketch_with_task();
+    run.outline[0].writes.push(("locks".into(), 15));
+    run.step(1, "timer", "Tick").runs(&["advance"]);
+    run.change("locks[7].token", "1", "2");
+
+    assert_contains(&run.look_at(""), "locks[7].token 1 → 2 [advance]");
+}
+
+#[test]
 fn prefers_source_lines_in_the_task_and_hides_provided_ones() {
     let look_at = |mut run: Sketch, send_line: &str, response_line: &str| {
         run.step(1, "op", "Read").send(2, "Note");

@@ -75,7 +75,9 @@ const post = async (query) => {
 const initialStep = (story) => {
   const isTakenOver = Boolean(story.head.replay?.from);
   if (isTakenOver) return story.verdict?.steps.at(-1);
-  return (story.parting ?? story.opening.look_at.at(0))?.number;
+  const pointers = story.opening.look_at;
+  const firstOwn = pointers.find(({ place }) => place !== 'our code');
+  return (story.parting ?? firstOwn ?? pointers.at(0))?.number;
 };
 
 class LabReplay extends HTMLElement {
