@@ -200,7 +200,9 @@ impl<'t> Body<'t> {
         {
             story += &format!(
                 "\n\nBefore you fix it, [try your code in a diagram](../{diagram}) in another \
-                 tab. When you save a change, the diagram repeats your moves with the new code."
+                 tab. Here's what to try, and what should happen. {} When you save a change, the \
+                 diagram repeats your moves with the new code.",
+                self.step.book.experiment
             );
         }
         Ok(format!(

@@ -173,8 +173,8 @@ impl<'w> Window<'w> {
     /// Offers the step's interactive diagram below a failure. It would stop at a `todo!`, so every
     /// task has to be written.
     pub(super) fn diagram_offer(&self, result: &StageResult) -> String {
-        if self.diagram_page().is_none() || self.server.is_none() || result.count(Verdict::Todo) > 0
-        {
+        let is_served = matches!(self.book, Some(State::Serving(_)));
+        if self.diagram_page().is_none() || !is_served || result.count(Verdict::Todo) > 0 {
             return String::new();
         }
         let offer = "Press w to watch your code in a diagram that follows every save.";
