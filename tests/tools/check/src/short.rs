@@ -58,8 +58,8 @@ fn check_lab(workbook: &Workbook, name: &str, steps: &[Step]) -> Result<bool, Er
     let copies = states.iter().map(|state| state.sources.clone());
     let builds = Builds::new(&scratch, &lab, copies)?;
 
-    let failures = PrivateDir::new()?;
-    let failures = failures.join("");
+    let traces_dir = PrivateDir::new()?;
+    let failures = traces_dir.join("");
     let mut fingerprints: BTreeMap<u32, BTreeSet<String>> = BTreeMap::new();
     let mut previous_failure = None;
     for (index, state) in states.iter().enumerate() {
@@ -107,7 +107,7 @@ fn check_lab(workbook: &Workbook, name: &str, steps: &[Step]) -> Result<bool, Er
                 "{name} {}: check that `why` describes these failures, and then set \
                  `fingerprints = {:?}`",
                 step.stage,
-                Vec::from_iter(found)
+                found.iter().collect::<Vec<_>>()
             );
             ok &= report(false, "short", &message);
         }

@@ -12,7 +12,8 @@ pub struct TraceFile {
     pub trace: Trace,
     /// Typed data about things that the events only describe in words.
     pub facts: Facts,
-    /// The functions that the learner wrote. The simulator leaves this empty, and `cargo lab` fills it in.
+    /// The functions that the learner wrote. The simulator leaves this empty, and `cargo lab` fills
+    /// it in.
     pub outline: Vec<Function>,
 }
 

@@ -30,6 +30,12 @@ pub fn failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<Trac
     Ok(read_failure(workbook, lab, test)?.map(|file| file.trace))
 }
 
+/// Returns the trace that `test` left in the directory `failures`, exactly as it wrote it.
+pub fn failure_in(failures: &Path, test: &str) -> Result<Option<Trace>, Error> {
+    let file = read(&failures.join(format!("{test}.json")))?;
+    Ok(file.map(|file| file.trace))
+}
+
 fn read_failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<TraceFile>, Error> {
     let path = failures_dir(workbook, lab)?.join(format!("{test}.json"));
     read_from_test(workbook, &path)

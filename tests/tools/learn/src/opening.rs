@@ -183,8 +183,7 @@ fn plain_trace(test: &TestResult, settings: &Settings) -> Result<Option<Trace>, 
     let Some(dir) = &settings.failures else {
         return Ok(None);
     };
-    let file = last_run::read(&dir.join(format!("{}.json", test.name)))?;
-    Ok(file.map(|file| file.trace))
+    last_run::failure_in(dir, &test.name)
 }
 
 /// Attaches an [`Explanation`] to the test in `result` that produced `run`.

@@ -111,6 +111,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
     });
 
     let interactive = style::interactive();
+    let progress = standing::load(workbook)?;
     let mut window = Window {
         workbook,
         lab,
@@ -126,8 +127,8 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         question: None,
         moved: None,
         totals: String::new(),
-        untested: Untested::find(workbook, &standing::load(workbook)?),
-        catches: Catches::new(&standing::load(workbook)?),
+        untested: Untested::find(workbook, &progress),
+        catches: Catches::new(&progress),
         task_on_screen: None,
         outcome_on_screen: None,
         has_failure: false,

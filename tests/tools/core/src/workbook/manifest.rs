@@ -197,8 +197,8 @@ impl Test {
     }
 
     /// Returns true if `word` on a command line is this test's name, title or alias, ignoring case
-    /// and punctuation. A `word` that ends in `…` was cut off by the screen, so it only has to match
-    /// the beginning, and may match other tests too.
+    /// and punctuation. A `word` that ends in `…` was cut off by the screen, so it only has to
+    /// match the beginning, and may match other tests too.
     pub fn is_called(&self, word: &str) -> bool {
         if let Some(start) = word.strip_suffix('…') {
             return self.title.as_ref().unwrap_or(&self.name).starts_with(start);

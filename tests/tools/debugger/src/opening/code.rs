@@ -56,8 +56,8 @@ impl Sentence<'_> {
         }
     }
 
-    /// Returns the lines behind the step's effects, and the lines of `functions` behind its changes.
-    /// The ones that the sentence talks about come first.
+    /// Returns the lines behind the step's effects, and the lines of `functions` behind its
+    /// changes. The ones that the sentence talks about come first.
     fn locations(&self, functions: &[&Function]) -> Vec<String> {
         let Self { run, step, .. } = *self;
         let file = self.finding.file.as_deref();

@@ -149,8 +149,8 @@ impl Sketch {
         Run::new(TraceFile::from_json(&file.to_string()).unwrap())
     }
 
-    /// Returns the "Look at" entries as `sentence [location, other functions]`, one per line. Panics
-    /// if an entry wouldn't fit in the terminal.
+    /// Returns the "Look at" entries as `sentence [location, other functions]`, one per line.
+    /// Panics if an entry wouldn't fit in the terminal.
     pub(super) fn look_at(&self, message: &str) -> String {
         let opening = Opening::of(&self.run(message));
         let list = opening.look_at_text();

@@ -116,7 +116,8 @@ fn tasks_of<'s>(function: &OwnFunction<'s>, own: &[OwnFunction<'s>], text: &str)
 }
 
 fn is_in_stage(stage: &Stage, file: &Path, tasks: &[&str]) -> bool {
-    // A design of the learner's own isn't divided into tasks, and a hunt's stages don't list theirs.
+    // A design of the learner's own isn't divided into tasks, and a hunt's stages don't list
+    // theirs.
     if tasks.is_empty() || stage.tasks.is_empty() {
         return stage.files.contains(&slashed(file));
     }

@@ -1,7 +1,7 @@
 //! Recognizes the failures of a step's obvious versions.
 //!
-//! A step can explain why its obvious version fails a test, but other bugs fail the same test, often
-//! with the same message. The explanation describes one run, so we only show it for that run.
+//! A step can explain why its obvious version fails a test, but other bugs fail the same test,
+//! often with the same message. The explanation describes one run, so we only show it for that run.
 
 use crate::last_run;
 use lab::error::Error;
@@ -16,8 +16,8 @@ const DIGITS: usize = 8;
 /// `failures`, the order in which the nodes sent, answered, wrote and synced.
 pub fn fingerprint(test: &TestResult, failures: &Path) -> Result<String, Error> {
     let mut text = format!("{}\n{}\n", test.name, test.message);
-    let file = last_run::read(&failures.join(format!("{}.json", test.name)))?;
-    for event in file.iter().flat_map(|file| &file.trace.events) {
+    let trace = last_run::failure_in(failures, &test.name)?;
+    for event in trace.iter().flat_map(|trace| &trace.events) {
         // Timers and printed lines differ between two ways of writing the same version.
         if matches!(event.k, Kind::Send | Kind::Ret | Kind::Write | Kind::Sync) {
             text += &format!("{:?} {}\n", event.k, event.n);

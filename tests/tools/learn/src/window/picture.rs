@@ -62,8 +62,8 @@ impl<'w> Window<'w> {
         }
     }
 
-    /// Replays the last failure or a new catch in another thread. Nothing else may be running. A quiet replay
-    /// updates the replay page without printing the run.
+    /// Replays the last failure or a new catch in another thread. Nothing else may be running. A
+    /// quiet replay updates the replay page without printing the run.
     fn start_replay(&mut self, scope: Scope<'_, 'w>, is_quiet: bool) {
         let cancel = Arc::new(AtomicBool::new(false));
         self.running = Some(Arc::clone(&cancel));

@@ -106,8 +106,8 @@ impl<'w> Window<'w> {
         }
     }
 
-    /// Appends a note about the step's task after `task`, if it has one. Otherwise the learner might
-    /// look that task up in the chapter's file, which gives away the fix.
+    /// Appends a note about the step's task after `task`, if it has one. Otherwise the learner
+    /// might look that task up in the chapter's file, which gives away the fix.
     pub(super) fn announce_next_task(&self, task: &mut Task) {
         if let Some(step) = self.short_course_step()
             && let Some([_, next]) = step.tasks.windows(2).find(|pair| pair[0] == task.number)
