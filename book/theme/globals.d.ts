@@ -70,6 +70,7 @@ type TraceRunData = InstanceType<typeof TraceRun.Run>;
 // mdBook defines these.
 declare const path_to_root: string | undefined;
 interface Window {
+  hljs: { highlightBlock(code: Element): void };
   elasticlunr?: { Index: { prototype: SearchIndex } };
 }
 interface SearchIndex {

@@ -17,6 +17,15 @@
   for (const quote of document.querySelectorAll('main > blockquote'))
     quote.classList.toggle('checkpoint', quote.textContent.trim().startsWith('Checkpoint'));
 
+  // Our solutions arrive as scripts, which keeps them out of the search index. mdBook only highlights its own listings.
+  for (const script of document.querySelectorAll('script.solution')) {
+    const code = Object.assign(element('code', script.textContent), { className: 'language-rust' });
+    const listing = Object.assign(element('pre', ''), { className: 'solution' });
+    listing.append(code);
+    script.replaceWith(listing);
+    window.hljs.highlightBlock(code);
+  }
+
   /** Names the chapter to which a link at the foot leads. @param {HTMLAnchorElement | HTMLAreaElement} link */
   function label(link) {
     const entry = [...document.links].find((one) => one.closest('.chapter') && one.href === link.href.split('#')[0]);

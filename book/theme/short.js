@@ -27,7 +27,8 @@
   const named = (end?.dataset.order ?? '')
     .split(' ')
     .flatMap((id) => fullOrder.filter((element) => element.contains(document.getElementById(id))));
-  const shortOrder = reordered();
+  const solutions = fullOrder.filter((element) => element.matches('details:has(.solution)'));
+  const shortOrder = withSolutionsLast(reordered());
   let order = fullOrder;
   /** How far into `shortOrder` the reader has come. */
   let reached = 0;
@@ -54,6 +55,14 @@
     return [...new Set([parts[0], ...first, ...parts])].flat();
   }
 
+  /** Moves our code down to the recap, which comes after all of the step's work. @param {HTMLElement[]} elements */
+  function withSolutionsLast(elements) {
+    const others = elements.filter((element) => !solutions.includes(element));
+    const recap = others.findIndex((element) => element.id === 'recap');
+    others.splice(recap < 0 ? others.length : recap, 0, ...solutions);
+    return others;
+  }
+
   /** @param {HTMLElement[]} wanted */
   function arrange(wanted) {
     const start = wanted.findIndex((element, index) => element !== order[index]);
@@ -66,7 +75,8 @@
     const limit = heading.matches('h2') ? 'h2' : 'h2, h3';
     const rest = shortOrder.slice(shortOrder.indexOf(heading) + 1);
     const stop = rest.findIndex((element) => element.matches(limit) || named.includes(element));
-    return stop < 0 ? rest : rest.slice(0, stop);
+    // Our code doesn't belong to the section that it follows, which may be hidden.
+    return (stop < 0 ? rest : rest.slice(0, stop)).filter((element) => !solutions.includes(element));
   }
 
   /** Marks what every step leaves out: the checkpoints, and the answers to lent tasks. */

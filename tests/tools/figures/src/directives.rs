@@ -4,16 +4,17 @@
 //! For example, `{{#signature ../table.rs 1.2}}` shows the signature of task 1.2.
 
 use crate::source::Source;
-use crate::{invariant, signature, types};
+use crate::{invariant, signature, solution, types};
 use std::fs;
 use std::path::Path;
 
 /// Renders the given items of a file as Markdown.
 type Directive = fn(&Source, &str) -> Result<String, String>;
 
-const DIRECTIVES: [(&str, Directive); 3] = [
+const DIRECTIVES: [(&str, Directive); 4] = [
     ("{{#invariant ", invariant::render),
     ("{{#signature ", signature::render),
+    ("{{#solution ", solution::render),
     ("{{#types ", types::render),
 ];
 
@@ -40,9 +41,7 @@ fn expand_line(page: &Path, line: &str) -> Result<String, String> {
         .split_once(' ')
         .ok_or("expected a file, followed by the items to show")?;
     let source = Source {
-        path: path
-            .trim_start_matches("../")
-            .replace("solutions/", "labs/"),
+        path: path.trim_start_matches("../").to_string(),
         text: fs::read_to_string(page.with_file_name(path)).map_err(|err| err.to_string())?,
     };
     directive(&source, items.trim())

@@ -4,17 +4,19 @@
 //! `{{#include ../assets/traces/lock/d4.md}}`, that file doesn't exist. We generate it from the
 //! trace `d4.json`, as a list with one sentence per event.
 //!
-//! It also expands the directives that quote types, signatures and invariants. [`short`] adds the
-//! short course, and [`opening`] puts the lab's name on each of its pages.
+//! It also expands the directives that quote types, signatures, invariants and our solutions.
+//! [`short`] adds the short course, and [`opening`] puts the lab's name on each of its pages.
 //!
 //! This crate is separate from `lab-book`, so that a plain `mdbook build` only has to compile the
 //! simulator for it.
 
+mod declaration;
 mod directives;
 mod invariant;
 pub mod opening;
 pub mod short;
 mod signature;
+mod solution;
 mod source;
 mod types;
 

@@ -4,8 +4,8 @@
 //! the reference solution, because the learner edits the other copy. We don't really parse the
 //! source, so it has to be formatted with rustfmt.
 
+use crate::declaration::{MAX_COLUMNS, indentation};
 use crate::source::Source;
-use crate::types::MAX_COLUMNS;
 
 /// Returns a code block with the signatures of `items`, which are separated by whitespace.
 pub fn render(source: &Source, items: &str) -> Result<String, String> {
@@ -26,7 +26,7 @@ pub fn render(source: &Source, items: &str) -> Result<String, String> {
 }
 
 /// Returns the index of the first line of each function whose name or task number is `item`.
-fn find_functions(lines: &[&str], item: &str) -> Vec<usize> {
+pub fn find_functions(lines: &[&str], item: &str) -> Vec<usize> {
     let label = format!("/// **Task {item}**");
     let mut starts = Vec::new();
     let mut has_label = false;
@@ -50,7 +50,7 @@ fn function_name(line: &str) -> Option<&str> {
 
 /// Returns the signature at the start of `lines`, without its indentation and visibility.
 fn extract_signature(lines: &[&str]) -> String {
-    let indent = &lines[0][..lines[0].len() - lines[0].trim_start().len()];
+    let indent = indentation(lines[0]);
     let mut text = String::new();
     for line in lines {
         let line = line.strip_prefix(indent).unwrap_or(line);

@@ -14,7 +14,7 @@ use super::step::Step;
 const COLLAPSED_BY_DEFAULT: [&str; 1] = ["questions"];
 /// The sections that are hidden, unless `book.show` or `book.fold` lists them. `your-own-tests-` is
 /// the ID of "Your own tests ✎".
-const HIDDEN_BY_DEFAULT: [&str; 3] = ["checkpoint", "your-own-tests-", "stretch-tasks"];
+const HIDDEN_BY_DEFAULT: [&str; 4] = ["checkpoint", "your-own-tests-", "stretch-tasks", "next"];
 
 /// In `book.order`, `try 2.2` stands for the box that asks for the obvious version of task 2.2.
 const TRY_PREFIX: &str = "try ";

@@ -1,0 +1,98 @@
+//! Cuts a declaration out of a Rust file, for the directives that quote code. That can be a type, a
+//! function, a constant or a type's member.
+//!
+//! We don't really parse the source, so it has to be formatted with rustfmt. A declaration ends at
+//! the first line with its own indentation that ends in `;`, `,` or `}`.
+
+/// The width of a code block on a desktop screen.
+pub const MAX_COLUMNS: usize = 80;
+
+/// Returns the lines that declare `name`, including its comments and attributes. Only declarations
+/// with exactly this `indent` count.
+pub fn find<'l>(lines: &'l [&'l str], indent: &str, name: &str) -> Result<&'l [&'l str], String> {
+    lines
+        .iter()
+        .position(|line| declared_name(code_at(line, indent)) == Some(name))
+        .and_then(|head| around(lines, head))
+        .ok_or_else(|| format!("the file doesn't declare `{name}`"))
+}
+
+/// Returns the declaration that starts at `lines[head]`, including the comments and attributes above
+/// it, or `None` if it never ends.
+pub fn around<'l>(lines: &'l [&'l str], head: usize) -> Option<&'l [&'l str]> {
+    let indent = indentation(lines[head]);
+    let is_end = |line: &str| code_at(line, indent).ends_with([';', ',', '}']);
+
+    let lines_above = lines[..head]
+        .iter()
+        .rev()
+        .take_while(|line| !line.is_empty() && !line.ends_with('{') && !is_end(line))
+        .count();
+    let lines_below = lines[head..].iter().position(|line| is_end(line))?;
+    Some(&lines[head - lines_above..=head + lines_below])
+}
+
+pub fn indentation(line: &str) -> &str {
+    &line[..line.len() - line.trim_start().len()]
+}
+
+/// Returns `line` without `indent`. The result is empty for comments, attributes and lines at any
+/// other depth.
+fn code_at<'l>(line: &'l str, indent: &str) -> &'l str {
+    line.strip_prefix(indent)
+        .filter(|rest| !rest.starts_with([' ', '/', '#']))
+        .unwrap_or_default()
+}
+
+/// Returns the first word in `code` that isn't one of a declaration's keywords.
+fn declared_name(code: &str) -> Option<&str> {
+    let keywords = [
+        "pub", "crate", "super", "struct", "enum", "trait", "type", "const", "async", "fn",
+    ];
+    code.split(|c: char| !c.is_alphanumeric() && c != '_')
+        .find(|word| !word.is_empty() && !keywords.contains(word))
+}
+
+/// Drops the attributes from `lines`, shortens each doc comment to its first paragraph, and wraps
+/// all comments to [`MAX_COLUMNS`].
+pub fn simplify(lines: &[&str]) -> String {
+    let is_same_comment =
+        |a: &&str, b: &&str| comment_marker(a).is_some() && comment_marker(a) == comment_marker(b);
+
+    let mut text = String::new();
+    let mut in_attribute = false;
+    for group in lines.chunk_by(is_same_comment) {
+        let line = group[0];
+        if let Some(marker) = comment_marker(line) {
+            text += &wrap_comment(marker, group);
+        } else if in_attribute || line.trim_start().starts_with("#[") {
+            in_attribute = !line.ends_with(']');
+        } else {
+            text += &format!("{line}\n");
+        }
+    }
+    text
+}
+
+/// Returns `///` or `//` if the whole line is a comment.
+fn comment_marker(line: &str) -> Option<&str> {
+    let first_word = line.split_whitespace().next();
+    first_word.filter(|word| matches!(*word, "///" | "//"))
+}
+
+/// Returns `comment` as one wrapped paragraph, without rustdoc's links and bold type. A doc comment
+/// loses its later paragraphs.
+fn wrap_comment(marker: &str, comment: &[&str]) -> String {
+    let indent = indentation(comment[0]);
+    let lines = comment.iter().take_while(|line| line.trim() != "///");
+
+    let mut rows: Vec<String> = Vec::new();
+    for word in lines.flat_map(|line| line.split_whitespace().skip(1)) {
+        let word = word.replace("[`", "`").replace("`]", "`").replace("**", "");
+        match rows.last_mut() {
+            Some(row) if row.len() + word.len() < MAX_COLUMNS => *row += &format!(" {word}"),
+            _ => rows.push(format!("{indent}{marker} {word}")),
+        }
+    }
+    rows.join("\n") + "\n"
+}
