@@ -313,6 +313,29 @@ fn text_about_a_reference_is_withheld_unless_the_instructor_asks_for_it() {
 }
 
 #[test]
+fn the_solution_directive_has_to_be_withheld_and_no_handout_keeps_it() {
+    let copy = Copy::of_the_workbook("handout_directive");
+    let directive = "{{#solution ../../solutions/toy/src/lib.rs 1.1}}";
+    let page = format!(
+        "# Sums\n\n{directive}\n\n<details><summary>Our solution</summary>\n\nIt folds.\n\n\
+         {directive}\n\n</details>\n"
+    );
+    copy.write("book/src/sums.md", &page.replace('\n', "\r\n"));
+
+    let said = copy.lab("check files");
+    said.has("FAILED  spoilers   book/src/sums.md:3: this directive shows a reference solution");
+    assert_eq!(said.out.matches("spoilers").count(), 1, "{}", said.out);
+
+    for (options, has_designs) in [("", false), ("--designs", true)] {
+        let student = hand_out(&copy, "handout_directive_out", options);
+        let left = student.read("book/src/sums.md");
+        assert!(!left.contains("{{#solution"), "{left}");
+        assert!(left.contains("leaves out our code"), "{left}");
+        assert_eq!(left.contains("It folds."), has_designs, "{left}");
+    }
+}
+
+#[test]
 fn a_readme_names_own_tests_only_if_the_lab_has_them() {
     let copy = Copy::of_the_workbook("handout_readme");
     for (lab, has_own_tests) in [("toy", true), ("nasty", false)] {

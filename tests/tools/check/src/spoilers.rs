@@ -9,8 +9,10 @@ use lab_core::workbook::manifest::line_of;
 use lab_pages::{markdown, marks, quotes};
 use std::collections::BTreeSet;
 
-const ADVICE: &str = "this line is from a reference solution. Move it into a collapsed section \
-    called \"Our solution\", or write `<!-- may stay -->` above its code block";
+const QUOTE_ADVICE: &str = "this line is from a reference solution. Move it into a collapsed \
+    section called \"Our solution\", or write `<!-- may stay -->` above its code block";
+const DIRECTIVE_ADVICE: &str = "this directive shows a reference solution. Move it into a \
+    collapsed section called \"Our solution\"";
 
 pub fn check(workbook: &Workbook) -> Result<bool, Error> {
     let mut reference_lines = BTreeSet::new();
@@ -26,14 +28,18 @@ pub fn check(workbook: &Workbook) -> Result<bool, Error> {
             continue;
         }
 
-        for line in quotes::suspects(&text, &reference_lines) {
+        let quoted = quotes::suspects(&text, &reference_lines)
+            .into_iter()
+            .map(|line| (line, QUOTE_ADVICE));
+        let included = marks::solution_directives(&text).map(|line| (line, DIRECTIVE_ADVICE));
+        for (line, advice) in quoted.chain(included) {
             if !is_withheld(&text, line.start) {
                 let location = format!(
                     "{}:{}",
                     workbook.display_path(&page),
                     line_of(&text, line.start)
                 );
-                ok = report(false, "spoilers", &format!("{location}: {ADVICE}"));
+                ok = report(false, "spoilers", &format!("{location}: {advice}"));
             }
         }
     }

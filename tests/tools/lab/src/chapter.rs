@@ -293,6 +293,13 @@ mod tests {
     }
 
     #[test]
+    fn our_solution_is_left_to_the_book() {
+        let text = "### Task 1.1: add\n{{#solution ../../solutions/a/src/b.rs 1.1}}\n";
+        let shown = Chapter(text.into()).task("1.1").unwrap().render(80);
+        assert!(shown.ends_with(&format!(" {SEE_THE_BOOK}\n")), "{shown}");
+    }
+
+    #[test]
     fn sections_are_found_by_their_whole_number_and_by_label() {
         let chapter = Chapter(TEXT.into());
         assert_eq!(chapter.task("1.10").unwrap().title, "Task 1.10: other");

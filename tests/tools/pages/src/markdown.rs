@@ -152,7 +152,7 @@ pub fn includes(text: &str) -> Vec<&str> {
 pub fn directive_file(line: &str) -> Option<&str> {
     let mut words = line.strip_prefix("{{#")?.split([' ', '}']);
     match words.next()? {
-        "invariant" | "signature" | "types" => words.next(),
+        "invariant" | "signature" | "solution" | "types" => words.next(),
         _ => None,
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! Marked text looks like `<!-- NAME -->text<!-- /NAME -->`. [`REFERENCE`] text needs the reference
 //! solution, so it's always removed. [`DESIGN`] text and the collapsed "Our solution" sections
-//! describe that solution, and only stay with `--designs`.
+//! describe that solution, and only stay with `--designs`. Even then, they lose the code that their
+//! `{{#solution …}}` directives show.
 
 use super::pages::files_used_by;
 use super::{read_text, write_text};
@@ -14,6 +15,7 @@ use std::fs;
 use std::path::Path;
 
 const LEFT_OUT: &str = "*This copy of the workbook leaves out the description of our solution.*";
+const CODE_LEFT_OUT: &str = "*This copy of the workbook leaves out our code.*";
 
 /// Rewrites the pages of the handout at `dest`, and deletes the traces and diagrams that only the
 /// removed text used.
@@ -26,6 +28,7 @@ pub fn remove(dest: &Path, keeps_designs: bool, absent_labs: &[&str]) -> Result<
         if !keeps_designs {
             changed = without_solution_sections(&without_marked(&changed, DESIGN, LEFT_OUT));
         }
+        changed = without_solution_code(&changed);
         changed = with_absent_labs_note(&changed, absent_labs);
         if changed != text {
             write_text(&page, &changed)?;
@@ -60,6 +63,13 @@ fn without_solution_sections(page: &str) -> String {
     markdown::apply_edits(
         page,
         marks::solution_sections(page).map(|section| (section, LEFT_OUT)),
+    )
+}
+
+fn without_solution_code(page: &str) -> String {
+    markdown::apply_edits(
+        page,
+        marks::solution_directives(page).map(|line| (line, CODE_LEFT_OUT)),
     )
 }
 
