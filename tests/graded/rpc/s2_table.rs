@@ -187,6 +187,8 @@ fn a_late_copy_of_a_finished_call_is_not_executed() {
     });
 }
 
+/// Measures the server, the client, a request and a reply through their `Hash`, after 10 calls and
+/// again 300 calls later, with no calls waiting. Each may grow by at most 100 bytes.
 #[test]
 fn finished_calls_are_forgotten() {
     grade(BOUNDED_TABLE, |t| {
