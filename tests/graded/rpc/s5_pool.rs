@@ -15,7 +15,8 @@ const COMPLETION: &str = "A-I3 Completion";
 const CHUNK_INVARIANCE: &str = "A-I7 ChunkInvariance";
 const BOUNDED_POOL: &str = "A-I8 BoundedPool";
 
-/// Runs a graded test on a runtime with paused time.
+/// Runs a graded test on a runtime with paused time. That needs tokio's `test-util` feature, which
+/// `full` doesn't include.
 #[track_caller]
 fn grade_async(invariant: &'static str, body: impl AsyncFnOnce(&mut Test)) {
     grade(invariant, |t| {
