@@ -1,4 +1,11 @@
 //! Stage 6: the balancer: choosing a backend, retries and ejections.
+//!
+//! A routing mistake is reported as one of three invariants:
+//!
+//! - RegistryTruth, if a request goes to a backend that shouldn't get any.
+//! - SafeRetry, if a retry isn't safe, goes to a backend that was already tried, or doesn't happen
+//!   when it should.
+//! - Capacity, if a request fails needlessly for any other reason.
 
 mod ejection;
 mod members;

@@ -162,7 +162,7 @@ impl Entries {
                 services.push(old.instance.service.clone());
             }
         }
-        // Also if clients see no change: the incarnation may be higher, and a later tombstone must
+        // Even if clients see no change: the incarnation may be higher, and a later tombstone must
         // carry it.
         self.put(entry);
         if services.is_empty() {
