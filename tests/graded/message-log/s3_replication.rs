@@ -1,5 +1,10 @@
 //! Stage 3: replication. Tests which records count as committed, which replicas are in sync, and
 //! which of them may become the leader.
+//!
+//! When a broker reports that it may have lost records, the tests rely on two rules in the provided
+//! code. A broker that restarts again before the controller has confirmed the report repeats it,
+//! even after a clean shutdown. The controller also starts a new leader epoch, so that a fetch from
+//! before the crash can't vouch for records that are gone.
 
 mod marks;
 
