@@ -1,5 +1,10 @@
 //! Stage 6: consumer groups. Tests that each partition has one owner, and that only finished work
 //! is committed.
+//!
+//! In these tests, messages arrive in order and the coordinator never restarts. The provided
+//! coordinator covers both cases. It saves the generation, because a number that was used again
+//! would make an old commit look current. It also drops a member's request if a later one has
+//! arrived, because two commits from one owner can carry the same generation.
 
 mod generations;
 
