@@ -142,8 +142,8 @@ impl Log {
             }
             log.load(cfg, *base, &scan.batches);
         }
-        // The marker goes only after the last possible error. Otherwise a second start could take
-        // the damage that this one refused for a torn end, and cut it off.
+        // The marker goes only after the last possible error. Otherwise the next start could
+        // mistake the damage that we found for a torn end, and cut it off.
         if clean {
             // Without the sync, a crash could bring the marker back beside a torn end.
             cx.disk().remove(CLEAN_FILE);
