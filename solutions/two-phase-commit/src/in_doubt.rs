@@ -46,7 +46,7 @@ impl Participant {
     /// reasons from the others.
     pub(crate) fn on_question(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, gid: Gid) {
         let decision = match self.branches.get(&gid) {
-            // Two yes votes prove no commit: the coordinator may have missed one, and aborted.
+            // Two yes votes don't prove a commit: the coordinator may have missed one and aborted.
             Some(branch) if branch.prepared => return,
             Some(_) => {
                 // A `Prepare` may be on its way. If we kept the branch, we would vote yes on a

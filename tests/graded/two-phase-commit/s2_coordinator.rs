@@ -1,5 +1,10 @@
 //! Stage 2: the coordinator. Tests how it counts votes, when a commit becomes durable, and that it
 //! never reuses a transaction ID.
+//!
+//! The coordinator always asks for votes, because a one-phase commit has a risk. If a crash wipes
+//! out the work, the commit looks like a repeated one, and a bank from stage 1 replies "committed".
+//! `begun.rs` tells the two apart from stage 3 on. `bank-server` only allows a one-phase commit on
+//! the connection that did the work, which a crash breaks.
 
 mod crashes;
 mod first_steps;

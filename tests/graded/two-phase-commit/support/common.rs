@@ -1,6 +1,12 @@
 //! The nodes, operations, scenarios and script steps that this lab's tests share.
 //!
 //! Messages take 1 ms, and keep their order on each link, as on a connection.
+//!
+//! We assume that a duplicate never arrives after its receiver has restarted. A bank doesn't log
+//! work that it hasn't voted on, so a duplicate `Work` request would start a fresh branch, and an
+//! audit could commit although it lost a lock in the crash. The provided `admits_work` syncs a note
+//! that keeps a transaction from committing half of its changes in this way. The same note would
+//! protect an audit, but then every read would cost a forced write.
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 
