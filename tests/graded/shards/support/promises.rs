@@ -137,7 +137,7 @@ impl<N: Server> Checker<N> for SameState {
 }
 
 /// Checks the sizes of the state and the log. The limits assume [`ACCOUNTS`] accounts and four
-/// clients.
+/// clients, because a group remembers every client and every account that has ever been used.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Bounded;
 
@@ -164,6 +164,10 @@ type Since = (SimTime, Addr);
 
 /// Checks Progress. If an account is still locked or a shard has no owner, a failure also names the
 /// step at which that started, as long as it was over a second ago.
+///
+/// Progress limits the load because transactions on the same account take turns, so a long enough
+/// line would miss any deadline. If a waiting transaction only tries again every 50 ms, one account
+/// may get through as few as 20 of them per second.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct Unstuck {
     /// The highest index that a server of each group has applied.

@@ -3,7 +3,8 @@
 //!
 //! A bystander's operation only names accounts that the usual load never uses, in shards that are
 //! at rest in a running group. So none of Independence's exceptions applies to it, whatever the
-//! design is.
+//! design is. Those exceptions exist because a move or an unfinished transaction may need the group
+//! that's down, so whatever depends on it has to wait too.
 
 use super::super::load::{CLIENTS, Load, OPERATORS_PLACE, own_id, retries};
 use super::super::promises::{Ledger, promises_for};
