@@ -167,7 +167,7 @@ impl Shop {
             self.set_aside(record, "it is not a ticket").await?;
             return Ok(Outcome::Finished);
         };
-        // Not the offset: a sale that was published twice has two offsets.
+        // The offset can't be the key, because a sale that was published twice has two offsets.
         let key = format!("point/{}", ticket.order);
         let point = accounts::one_point(&ticket.buyer);
         let ledger = &self.services.ledger;

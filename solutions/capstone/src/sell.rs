@@ -89,7 +89,7 @@ impl Shop {
             // After an error the hold stays, because the payment may still arrive.
             self.pay(&order).await?
         };
-        // Before the answer, or a buyer with `Done` could still see the seat as held.
+        // End the hold before we answer, or a buyer with `Done` could still see the seat as held.
         self.end_hold(ticket, answer == Answer::Done).await?;
         Ok(answer)
     }

@@ -70,7 +70,7 @@ impl Shop {
     }
     // lab: yours begin
 
-    /// It needs no lock: the ledger decides each order once, and a swap ends each hold once.
+    /// Ends the old holds, without a lock: the ledger decides each order once, whoever asks.
     async fn sweep(&self, show: &Show) -> Result<()> {
         for claim in self.read(&show.name).await?.claims.values() {
             let age = self.services.now().since(claim.since);

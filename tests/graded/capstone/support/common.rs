@@ -1,5 +1,20 @@
 //! Shared code for the capstone's tests: the theater with its shows and buyers, and common steps
 //! for scripts.
+//!
+//! # What the tests can't see
+//!
+//! A shop can pass every test and still have bugs in these areas:
+//!
+//! - **Many faults at the same time.** Only the random runs pile faults on top of each other.
+//! - **Reads that lag.** The traits allow a receipt, a balance, a log record or a registration to
+//!   take a moment to show up. In the simulator, they show up right away.
+//! - **Large shows and backlogs.** No test sells all 500 seats, and a test that builds up a large
+//!   backlog allows extra time for it (see [`time_for_backlog`]).
+//! - **Longer delays.** The tests that count how often the lists read the store never delay the
+//!   store by more than 200 ms. The test with a new buyer only makes the shop wait one second for
+//!   the account to appear.
+//! - **A separate log offset for each process.** A late write could move a stored offset backward.
+//!   The tests only check for that if the processes share one offset.
 
 // Each stage uses only a part of this.
 #![allow(dead_code)]
