@@ -175,7 +175,7 @@ impl Phone {
         self.log.push(post);
     }
 
-    /// More posts happened before a reply than before its question. The author decides between equal counts, the same way on all phones.
+    /// A reply has a larger history than its question. Ties go by author, so that all phones agree.
     fn chat(&self) -> Vec<Text> {
         let mut posts: Vec<&Post> = self.log.iter().collect();
         posts.sort_by_cached_key(|post| (post.after.iter().sum::<u32>(), post.author));
