@@ -30,6 +30,26 @@ const at = (page) => page.locator('.tp-when').first().textContent().then((text) 
 const figures = pageOf(given.fixture, 'lock/1-figures.html');
 const charts = pageOf(given.fixture, 'lock/2-charts.html');
 
+/** The lock's fence stands for all the code that `{{#solution}}` shows. */
+async function ourSolution(book) {
+  const line = 'cx.disk().sync(CELLS_FILE);';
+  for (const javaScriptEnabled of [true, false]) {
+    await check(`our solution: it shows once its section is open, ${javaScriptEnabled ? 'with' : 'without'} JavaScript`, async () => {
+      const page = await open(pageOf(book, 'lock/3-fencing.html'), { javaScriptEnabled });
+      const shown = () => page.locator('main').innerText();
+      must(!(await shown()).includes(line), 'the code shows before the reader asks for it');
+      for (const summary of await page.locator('details:has(.solution) > summary').all()) await summary.click();
+      must((await shown()).includes(line), "the code doesn't show");
+      await done(page);
+    });
+  }
+  await check("our solution: the search index has the chapter's text, but not the code", async () => {
+    const index = fs.readFileSync(path.join(book, fs.readdirSync(book).find((name) => name.startsWith('searchindex'))), 'utf8');
+    must(index.includes('Number the holders'), "the chapter isn't in the index");
+    must(!index.includes(line), 'the code is in the index');
+  });
+}
+
 async function accessibility() {
   for (const [label, folder] of [['fixture', given.fixture], ['book', given.book]]) {
     if (folder) await areAccessible(label, folder, pagesToOpen(folder));
@@ -43,6 +63,7 @@ async function accessibility() {
     must((await first.textContent()).includes('after client 2'), await first.textContent());
     await done(page);
   });
+  if (given.book) await ourSolution(given.book);
   await check('axe: the search, the list of themes and the hidden sidebar in five themes', async () => {
     const page = await open(pageOf(given.fixture, 'lock/3-prose.html'));
     await page.keyboard.press('/');

@@ -105,6 +105,20 @@ export async function shortCourse(book) {
     }
     await page.waitForURL(/short-course\.html#the-end$/);
   });
+  await check("short: each step offers our code, collapsed, and only after the step's own work", async () => {
+    await visit('short-course.html');
+    const steps = await page.locator('.short-steps a').evaluateAll((links) => links.map((link) => link.href));
+    for (const step of steps) {
+      await page.goto(step);
+      const offers = page.locator('main > details:has(.solution):visible');
+      if (await goOn.count()) assert.equal(await offers.count(), 0, `${step} offers it before an obvious version`);
+      await readToTheEnd();
+      must((await offers.count()) > 0, `${step} doesn't offer it`);
+      assert.equal(await page.locator('.solution:visible').count(), 0, `${step} shows it unasked`);
+      const laterWork = page.locator('main > details:has(.solution) ~ :is(h3[id^="task-"]:not(.lent), .short-attempt)');
+      assert.equal(await laterWork.count(), 0, `${step} offers it before a task`);
+    }
+  });
   await check('short: paper gets the full chapter', async () => {
     await visit('raft/1-election.html');
     await page.emulateMedia({ media: 'print' });

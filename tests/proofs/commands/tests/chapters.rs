@@ -88,6 +88,18 @@ fn each_task_shows_its_signature() {
     }
 }
 
+#[test]
+fn each_stage_shows_our_code() {
+    let workbook = workbook();
+    for lab in &workbook.labs {
+        for stage in &lab.stages {
+            let text = lab_check::read_chapter(&workbook, lab, stage).unwrap();
+            let page = standing::page(lab, stage);
+            assert!(text.contains("\n{{#solution "), "{page}");
+        }
+    }
+}
+
 /// The crate `services` has them as constants, which the shop's page shows.
 #[test]
 fn the_shops_promises_have_the_wording_of_the_book() {
