@@ -39,7 +39,7 @@ impl Sessions {
     /// about write number `seq` from `client`.
     ///
     /// A client's numbers increase with each write. The table may never see some of them, because a
-    /// write can be lost along with its leader. A client has only one write in flight at a time, so
+    /// client can give up on a lost write. A client has only one write in flight at a time, so
     /// it's never waiting for the reply to an earlier one.
     pub fn look_up(&self, client: ClientId, seq: u64) -> Known {
         todo!("task 4.1")

@@ -84,7 +84,7 @@ impl Progress {
             // Since a fetch in an earlier epoch, the follower may have truncated those records.
             (follower.leader_epoch == partition.leader_epoch).then_some(follower.log_end)
         });
-        // `None` is the least: one replica of which nothing is known is enough.
+        // `None` sorts first, so one replica that we haven't heard from is enough for a `None`.
         ends.chain([Some(log_end)]).min().flatten()
     }
 

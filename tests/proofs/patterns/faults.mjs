@@ -121,7 +121,7 @@ async function redis(right, wrong) {
   }
   await cli('del six-patterns:lock:token');
   await refused(right(), /old token 1$/);
-  await cli(`set six-patterns:lock:token ${Number(await cli('hget six-patterns:counter token')) + 1}`);
+  await cli('set six-patterns:lock:token 1000000000'); // the page's repair
   await right().ends();
 
   await cli(`acl setuser app on '>${PASSWORD}' ${listed('~six-patterns').replace(/\S+/g, "'$&'")}`);

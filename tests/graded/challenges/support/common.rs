@@ -1,5 +1,9 @@
 //! Shared code for all challenges: the timing of a run, mixes of faults, and building blocks for
 //! stories. None of it depends on the learner's design.
+//!
+//! The judge never keeps a disk slow for a whole run, and never corrupts a file. On a disk that
+//! stays slow, our solutions answer later and may miss a deadline. If they find a corrupt file,
+//! they stop, because a node that kept going would have forgotten what it promised.
 
 #![allow(dead_code)] // each challenge uses a part of this file
 

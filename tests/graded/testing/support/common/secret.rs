@@ -2,7 +2,9 @@
 //! memorized the public ones.
 //!
 //! They come from the same generators as the public histories, so they don't ask anything new of a
-//! checker.
+//! checker, and a key can't change a correct checker's result. Catches don't count if the checker
+//! raises a false alarm about a run or a history that the key adds, or if it finds every wrong
+//! response in the public histories but misses one in these.
 
 use super::{long, small};
 use dist_testing::{Call, Outcome};
