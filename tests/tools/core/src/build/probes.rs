@@ -5,7 +5,7 @@
 //! fn advance_commit(&mut self) {::node::driver::probe();
 //! ```
 //!
-//! The learner must never notice. If the copy with probes doesn't compile, whatever the reason,
+//! The learner must never notice. If the compiler reports an error in the copy with probes,
 //! [`super::rustc_wrapper`] compiles their own files instead.
 
 use crate::source::authorship::{OwnFunction, Skeleton};
