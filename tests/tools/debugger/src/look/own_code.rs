@@ -67,7 +67,8 @@ fn best_new_step(case: &Case<'_>, covered: &BTreeSet<&Function>) -> Option<usize
         .max_by_key(|&step| (new_functions(step), case.mentions_subject(step), step))
 }
 
-/// Returns false for the learner's steps, and for those without which the failure makes no sense.
+/// Returns false for a step that ran one of the stage's functions, and for those without which the
+/// failure makes no sense.
 fn can_give_way(case: &Case<'_>, finding: &Finding) -> bool {
     let step = finding.step;
     step != case.end
