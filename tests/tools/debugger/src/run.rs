@@ -59,8 +59,8 @@ pub(crate) struct Step {
     pub(crate) ends_timers: bool,
     /// The trace's faults that take effect in this step, numbered from 1.
     pub(crate) faults: Vec<usize>,
-    /// The learner's functions that it ran, as indices into the outline. A caller comes before the
-    /// functions that it calls.
+    /// The learner's functions that it ran, as indices into the outline, in the order in which we
+    /// first saw each of them run.
     functions: Vec<usize>,
     /// The cache for [`Run::changes`].
     changes: OnceLock<Vec<Change>>,

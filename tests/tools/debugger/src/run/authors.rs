@@ -54,7 +54,7 @@ impl Run {
         outline.position(|function| function.contains(location))
     }
 
-    /// Iterates over the learner's functions that `step` ran, callers first.
+    /// Iterates over the learner's functions that `step` ran, in the order that we saw them.
     pub(crate) fn functions(&self, step: usize) -> impl Iterator<Item = &Function> {
         let indices = self.steps[step].functions.iter();
         indices.map(|&index| &self.file.outline[index])
