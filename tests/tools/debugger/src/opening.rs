@@ -62,8 +62,8 @@ pub struct Pointer {
     pub number: usize,
     /// What happens in the step, in one or two sentences.
     pub text: String,
-    /// The code behind it, as a short `file:line` or the name of a function. Empty if the step runs
-    /// no code, or if the trace isn't detailed.
+    /// The code behind it, as a short `file:line`, the name of a function, or `our code`. Empty if
+    /// the step runs no code, or if the trace isn't detailed.
     pub place: String,
     /// The full `file:line` for `place`, or an empty string if we don't know one.
     pub location: String,
