@@ -97,7 +97,7 @@ impl Catches {
         catches.retain(|test| is_catch(test));
         catches.sort_by_key(|test| Reverse(self.position(lab, test)));
 
-        // Their own lines may not fit, so these two get a row each.
+        // The list of catches may be cut off, so we name the new and the lost ones separately.
         let also_new = catches.iter().skip(1).filter(|test| self.is_new(lab, test));
         let also_new: Vec<String> = also_new.map(|test| label(test)).collect();
         for (heading, labels) in [("Also new", &also_new), ("No longer caught", &self.lost)] {
