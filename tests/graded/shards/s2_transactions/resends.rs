@@ -33,8 +33,8 @@ enum Position {
 }
 
 pub fn check_resends(t: &mut Test) {
-    // A transaction's coordinator may be its lowest shard or its highest, so we try both. The long
-    // lines catch a bank that only resends a fixed number of messages.
+    // A transaction's coordinator may be its lowest shard or its highest, so we try both. Eleven
+    // waiting transfers catch a bank that only resends a fixed number of messages.
     for count in [1, 11] {
         for pair in [[1, 3], [0, 2]] {
             lose_each_message(t, &outage_of_a(&vec![pair; count]), 0);
