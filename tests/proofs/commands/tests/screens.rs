@@ -168,6 +168,23 @@ fn first_stage_names_a_helper_and_never_shows_its_probe() {
 }
 
 #[test]
+#[ignore = "compiles the real runner"]
+fn first_stage_quotes_a_function_that_a_test_can_no_longer_call() {
+    const GIVEN: &str = "labs/rpc/src/given.rs";
+    let laptop = Laptop::with_settings(&[]);
+    let changed = "pub fn new(server: Addr, _port: u16) -> Config {";
+    let given = laptop.read(GIVEN);
+    laptop.save(
+        GIVEN,
+        &given.replace("pub fn new(server: Addr) -> Config {", changed),
+    );
+
+    let output = Said::of(laptop.cargo_lab("test").output().unwrap());
+    let text = format!("{}{}", output.err, output.out);
+    assert!(text.contains(&format!("|     {changed}\n")), "{text}");
+}
+
+#[test]
 #[ignore = "compiles the real runner and the capstone"]
 fn the_shop_begins_with_its_header_and_its_whole_task() {
     let laptop = Laptop::with_settings(&[]);

@@ -5,7 +5,7 @@
 //! compiler's command line, and `main` calls [`run`].
 
 use crate::build::probes::without_probes;
-use crate::build::substitute::{Kind, redirect_arguments};
+use crate::build::substitute::{Kind, argument_to_quote_probed, redirect_arguments};
 use crate::exec::guard::Guard;
 use crate::exec::process::End;
 use crate::exec::{launcher, process, sandbox};
@@ -80,8 +80,16 @@ pub fn run(arguments: &[OsString]) -> u8 {
     };
     launcher::limit_self(&limits);
 
-    let probed = redirect_arguments(&arguments, Kind::Probed)
-        .and_then(|probed| compile_probed(command(&probed), &limits).transpose());
+    let probed = if let Some(redirected) = redirect_arguments(&arguments, Kind::Probed) {
+        compile_probed(command(&redirected), &limits, Rejection::Discard)
+    } else if let Some(argument) = argument_to_quote_probed() {
+        let mut command = command(&arguments);
+        command.arg(argument);
+        compile_probed(command, &limits, Rejection::Report)
+    } else {
+        Ok(None)
+    };
+    let probed = probed.transpose();
     let exit_code =
         probed.unwrap_or_else(|| compile(command(&arguments), Stdio::inherit(), &limits));
     exit_code.unwrap_or_else(|reason| {
@@ -90,9 +98,22 @@ pub fn run(arguments: &[OsString]) -> u8 {
     })
 }
 
-/// Compiles the copy with probes, and returns the exit code. If the compiler rejects that copy,
-/// this prints nothing and returns `None`, because the error has to come from the learner's files.
-fn compile_probed(command: Command, limits: &Limits) -> Result<Option<u8>, String> {
+/// What to do if the compiler rejects a build that involves probes.
+#[derive(PartialEq)]
+enum Rejection {
+    /// A probe may be the cause, so the error has to come from a build of the learner's own files.
+    Discard,
+    /// The error is in a program that only uses the library with probes.
+    Report,
+}
+
+/// Runs the compiler, prints its output without the probes, and returns its exit code. Returns `None`
+/// and prints nothing if the caller has to compile again without probes.
+fn compile_probed(
+    command: Command,
+    limits: &Limits,
+    rejection: Rejection,
+) -> Result<Option<u8>, String> {
     let describe = |error| format!("cannot read the compiler's output: {error}");
     let (mut reader, writer) = io::pipe().map_err(describe)?;
     let reading = thread::spawn(move || {
@@ -105,7 +126,8 @@ fn compile_probed(command: Command, limits: &Limits) -> Result<Option<u8>, Strin
 
     let exit_code = compile(command, writer.into(), limits)?;
     let output = reading.join().expect("reading a pipe doesn't panic");
-    let Some(output) = output.map_err(describe)?.filter(|_| exit_code != REJECTED) else {
+    let is_discarded = exit_code == REJECTED && rejection == Rejection::Discard;
+    let Some(output) = output.map_err(describe)?.filter(|_| !is_discarded) else {
         return Ok(None);
     };
     eprint!("{}", without_probes(&String::from_utf8_lossy(&output)));

@@ -130,13 +130,34 @@ pub fn redirect_arguments(arguments: &[OsString], kind: Kind) -> Option<Vec<OsSt
     let index = arguments.iter().position(is_library)?;
 
     let real_path = Path::new(&arguments[index]);
-    let mut prefix = OsString::from("--remap-path-prefix=");
-    prefix.push(&copy);
-    prefix.push("=");
-    prefix.push(real_path.parent().unwrap_or(real_path));
-
     let mut redirected = arguments.to_vec();
     redirected[index] = copy.join("lib.rs").into();
-    redirected.push(prefix);
+    redirected.push(remap_argument(
+        &copy,
+        real_path.parent().unwrap_or(real_path),
+    ));
     Some(redirected)
+}
+
+/// Returns the argument that lets an error in a test program quote the lab's library, or `None` if
+/// the library has no probes.
+///
+/// The compiler only quotes a file if it's exactly what the library was built from. With this
+/// argument, it reverses the library's mapping and finds the copy.
+pub fn argument_to_quote_probed() -> Option<OsString> {
+    let sources = PathBuf::from(std::env::var_os(SOURCES_VAR)?);
+    let copy = PathBuf::from(std::env::var_os(Kind::Probed.variable())?);
+
+    // Cargo named the library's files relative to the directory that it runs the compiler in.
+    let current_dir = std::env::current_dir().unwrap_or_default();
+    let shown = sources.strip_prefix(current_dir).unwrap_or(&sources);
+    Some(remap_argument(&copy, shown))
+}
+
+fn remap_argument(from: &Path, to: &Path) -> OsString {
+    let mut argument = OsString::from("--remap-path-prefix=");
+    argument.push(from);
+    argument.push("=");
+    argument.push(to);
+    argument
 }
