@@ -84,7 +84,8 @@ impl Run {
 
     /// Returns true if `step` calls a handler, and the probes show that all its code is ours.
     pub(crate) fn runs_only_our_code(&self, step: usize) -> bool {
-        let has_probes = !self.file.facts.probes.is_empty();
+        // Without an outline, no probe can be traced to one of the learner's functions.
+        let has_probes = !self.file.facts.probes.is_empty() && !self.file.outline.is_empty();
         has_probes && self.head(step).calls_handler() && self.steps[step].functions.is_empty()
     }
 

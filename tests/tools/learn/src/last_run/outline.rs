@@ -134,7 +134,7 @@ fn written_fields(code: &str) -> Vec<(&str, usize)> {
     let words: Vec<&str> = ranges.iter().map(|range| &code[range.clone()]).collect();
     let is_written = |index: &usize| match (&words[..*index], &words[index + 1..]) {
         ([.., "."], ["=", "=" | ">", ..]) => false,
-        ([.., "."], ["=", ..] | ["+" | "-" | "|" | "&", "=", ..]) => true,
+        ([.., "."], ["=", ..] | ["+" | "-" | "*" | "/" | "%" | "|" | "&" | "^", "=", ..]) => true,
         ([.., "."], [".", method, "(", ..]) => MUTATING_METHODS.contains(method),
         // As in `mem::take(&mut self.reads)`.
         ([.., "&", "mut", _, "."], [")" | ",", ..]) => true,
@@ -153,7 +153,7 @@ mod tests {
     #[test]
     fn assignments_and_mutations_are_writes_and_reads_are_not() {
         let code = "if self.term == vote.term && self.log.len() >= self.commit { \
-                    self.commit = 1; lock.tries += 1; self.votes.insert(from); \
+                    self.commit = 1; lock.tries *= 2; self.votes.insert(from); \
                     take(&mut self.reads); send(&self.name); } // self.role = Leader";
         let names: Vec<&str> = written_fields(code).iter().map(|(name, _)| *name).collect();
         assert_eq!(names, ["commit", "tries", "votes", "reads"]);
