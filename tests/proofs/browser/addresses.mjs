@@ -1,6 +1,6 @@
 // Released addresses lead to the sections that have moved.
 //
-// The old page forwards the reader itself. A redirect in `book.toml` would lead nowhere in a handout without that lab.
+// A lab's old page forwards the reader itself, because a redirect in `book.toml` would lead nowhere in a handout without that lab.
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -24,6 +24,14 @@ const SPLIT = [
   ['raft/6-membership', '#task-65-hand-over'],
 ];
 
+// Addresses that `book.toml` redirects: a removed page, its anchors, and an anchor of a page that still exists.
+const REDIRECTED = [
+  ['debugging.html', 'how-to-work.html#read-a-failed-test'],
+  ['debugging.html#read-a-step', 'how-to-work.html#replay'],
+  ['exploring.html#yours', 'simulator.html#yours'],
+  ['how-to-work.html#manage-your-work', 'simulator.html#manage-your-work'],
+];
+
 export async function addresses(book) {
   await check('released addresses in a split chapter lead to the page that has the section', async () => {
     const page = await open('about:blank');
@@ -34,6 +42,16 @@ export async function addresses(book) {
       assert.equal(new URL(page.url()).hash, hash);
       const [, puzzle] = hash.match(/^#run\/([^/]*)/) ?? [];
       assert.equal(await page.locator(puzzle ? `live-run[puzzle="${puzzle}"]` : `:is(h1, h2, h3)${hash}`).count(), 1);
+    }
+    await done(page);
+  });
+  await check('released addresses of the pages about the tools lead to the guide or the reference', async () => {
+    const page = await open('about:blank');
+    const root = `${pathToFileURL(path.resolve(book))}/`;
+    for (const [old, moved] of REDIRECTED) {
+      await page.goto(root + old, { waitUntil: 'commit' });
+      await page.waitForURL(root + moved);
+      assert.equal(await page.locator(`:is(h2, h3)${new URL(page.url()).hash}`).count(), 1);
     }
     await done(page);
   });

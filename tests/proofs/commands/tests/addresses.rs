@@ -3,7 +3,9 @@
 use crate::release::git_in;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Stage;
+use lab_core::workbook::tables::{read_table, table};
 use lab_core::workbook::verdict::as_name;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -25,22 +27,52 @@ fn last_release(name: &str) -> PathBuf {
     released
 }
 
+/// Returns the address of every page and anchor in a checkout's book, such as `lock/1-table.html#predict`.
+fn addresses(checkout: &Path) -> BTreeSet<String> {
+    let source = checkout.join("book/src");
+    let pages = git_in(&source, &["ls-files", "*.md", ":!assets"]);
+    assert!(pages.lines().count() > 100, "{pages}");
+    let mut addresses = BTreeSet::new();
+    for page in pages.lines() {
+        let address = page.replace(".md", ".html");
+        let anchors = lab_check::anchors_of(&source.join(page)).unwrap();
+        addresses.extend(anchors.iter().map(|id| format!("{address}#{id}")));
+        addresses.insert(address);
+    }
+    addresses
+}
+
+/// Returns the redirects in a checkout's `book.toml`, from the old address to the new one.
+fn redirects(checkout: &Path) -> BTreeMap<String, String> {
+    let config = read_table(&checkout.join("book/book.toml")).unwrap();
+    let html = table(&table(&config, "output"), "html");
+    let mut redirects = BTreeMap::new();
+    for (old, new) in table(&html, "redirect") {
+        // mdBook ignores an anchor's redirect on an existing page if the slash is missing.
+        let old = old.strip_prefix('/').expect("it starts with a slash");
+        // The new address is relative to the old page.
+        let dir = &old[..old.rfind('/').map_or(0, |slash| slash + 1)];
+        redirects.insert(old.to_owned(), format!("{dir}{}", new.as_str().unwrap()));
+    }
+    redirects
+}
+
 #[test]
 #[ignore = "needs the repository's history"]
-fn each_anchor_of_the_last_release_is_still_on_its_page() {
+fn each_address_of_the_last_release_still_leads_somewhere() {
     let released = last_release("released-anchors");
-    let pages = git_in(
-        &released,
-        &["ls-files", "book/src/*.md", ":!book/src/assets"],
-    );
-    assert!(pages.lines().count() > 100, "{pages}");
-    let mut lost = Vec::new();
-    for page in pages.lines() {
-        let before = lab_check::anchors_of(&released.join(page)).unwrap();
-        let now = lab_check::anchors_of(&root().join(page)).unwrap();
-        lost.extend(before.difference(&now).map(|id| format!("{page}#{id}")));
+    let today = addresses(&root());
+    let forwarded = redirects(&root());
+
+    let mut lost = addresses(&released);
+    lost.extend(redirects(&released).into_keys());
+    lost.retain(|old| !today.contains(old) && !forwarded.contains_key(old));
+    assert!(lost.is_empty(), "give these a place again: {lost:#?}");
+
+    for (old, new) in &forwarded {
+        assert!(!today.contains(old), "{old} exists, but is redirected");
+        assert!(today.contains(new), "{old} leads to the missing {new}");
     }
-    assert!(lost.is_empty(), "give these IDs a place again: {lost:#?}");
 }
 
 #[test]

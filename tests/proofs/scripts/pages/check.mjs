@@ -40,7 +40,7 @@ const ELSEWHERE = [
   [/writing-a-lab/, /restart|variants\/simple|r1-bug/], // the same
   [/clocks|when-not|kafka/, /^(badboy|doc|specifications)\/|^kafka-topics/], // files of other projects
   [/term\.md|4-publish|six-patterns/, /^(pay\/ann\/7|point\/|six-patterns\/limit)$/], // keys
-  [/debugging/, /^tests\/mine\.rs$/], // of the labs that the page names, which a handout may lack
+  [/simulator/, /^tests\/mine\.rs$/], // of the labs that the page names, which a handout may lack
 ];
 
 const [runner, place, ...chosen] = process.argv.slice(2);

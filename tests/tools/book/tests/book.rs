@@ -231,19 +231,16 @@ fn join_lines<'t>(lines: impl Iterator<Item = &'t str>) -> String {
 }
 
 #[test]
-fn the_own_tests_page_shows_the_code_that_we_compile() {
-    let listings = listings("your-own-tests.md");
-    let printed = |range: std::ops::Range<usize>| {
-        join_lines(listings[range].iter().flat_map(|listing| listing.lines()))
-    };
+fn the_book_shows_the_example_tests_that_we_compile() {
+    let printed = |page: &str| join_lines(listings(page).iter().flat_map(|code| code.lines()));
 
     let (_, mine) = split_at_first_anchor("labs/lock/tests/mine.rs");
-    assert_eq!(printed(0..2), mine);
+    assert_eq!(printed("how-to-work.md"), mine);
 
     // The reader adds the other examples to `mine.rs`, so it has to import everything that they're
     // compiled with.
     let (preamble, extra_tests) = split_at_first_anchor("tests/graded/lock/own_tests.rs");
-    assert_eq!(printed(2..7), extra_tests);
+    assert_eq!(printed("simulator.md"), extra_tests);
     for line in preamble.lines().filter(|line| !line.starts_with("//")) {
         let (start, names) = line.split_once('{').unwrap_or((line, ""));
         let names = names.trim_end_matches("};").split(", ");

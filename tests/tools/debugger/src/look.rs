@@ -43,7 +43,7 @@
 //!
 //! 3. Choose each finding's [`Rank`]. Use `Lead` if the step probably shows the mistake, `Support`
 //!    if it explains a lead or is common in correct runs too, and `Context` for background.
-//! 4. Add the rule to [`RULES`], to the table above, and to `book/src/debugging.md`. "Look at" only
+//! 4. Add the rule to [`RULES`], to the table above, and to `book/src/simulator.md`. "Look at" only
 //!    has room for four steps, and earlier rules win ties, so put a narrow rule above the broad
 //!    ones that also match its runs. [`RULES`] is skipped if [`tasks`] or [`livelock`] finds
 //!    something, so for async code or a livelock, extend those modules instead.

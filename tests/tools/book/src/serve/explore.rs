@@ -77,10 +77,10 @@ fn render_page(lab: &str, site: &Site) -> Response {
         "<link rel=\"stylesheet\" href=\"/.lab/explore.css\"><p>These nodes run your code in \
          <code>labs/{lab}</code>. Click a node, a message, a timer or a link to choose what \
          happens next. The invariants are checked after every step. <a \
-         href=\"/exploring.html\">Exploring by hand</a> explains this page.</p><lab-explore \
-         lab=\"{lab}\"><noscript><p>This page needs JavaScript. Without it, <code>cargo lab \
-         replay {lab}</code> prints a run as text.</p></noscript></lab-explore><script \
-         src=\"/.lab/explore.js\" type=\"module\"></script>"
+         href=\"/simulator.html#the-explorer\">The reference</a> explains this page.</p>\
+         <lab-explore lab=\"{lab}\"><noscript><p>This page needs JavaScript. Without it, \
+         <code>cargo lab replay {lab}</code> prints a run as text.</p></noscript></lab-explore>\
+         <script src=\"/.lab/explore.js\" type=\"module\"></script>"
     );
     render_in_book(site, &format!("Explore by hand: {lab}"), &content)
 }

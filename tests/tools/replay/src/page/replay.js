@@ -40,6 +40,8 @@ const PAST_MARK = html`<svg viewBox="-9 -9 18 18" aria-hidden="true"><path class
 const SIDE_PANELS = ['offers', 'step', 'source', 'state'].map(
   (name) => html`<section class="rp-${name}" tabindex="0" aria-label="${name}"></section>`,
 );
+const HELP = html`<a href="/how-to-work.html#replay">Help</a>`;
+
 const FRAME = html`<div class="rp-top"></div><div class="rp-status" role="status"></div>
 <div class="rp-run">
   <div class="rp-tools"><input type="search" name="only" aria-label="Show only the steps that mention this"
@@ -51,7 +53,7 @@ const FRAME = html`<div class="rp-top"></div><div class="rp-status" role="status
   <div class="rp-scroll" tabindex="0" role="group"
       aria-label="The steps. The arrow keys select one."><div class="rp-lanes"></div>${STORY}</div>
   <p class="rp-legend">${LEGEND_MARKS}
-    <span>${PAST_MARK}happened before</span><span>↑ ↓ select, ← the sender</span><a href="/debugging.html">Help</a></p>
+    <span>${PAST_MARK}happened before</span><span>↑ ↓ select, ← the sender</span>${HELP}</p>
 </div>
 <div class="rp-side">${SIDE_PANELS}</div>`;
 
