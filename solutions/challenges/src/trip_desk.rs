@@ -155,7 +155,7 @@ fn undo_before(at: usize) -> Step {
     at.checked_sub(1).map_or(Step::Refused, Step::Cancelling)
 }
 
-/// Sends the step's request. Its reference is always the same, so that the supplier recognises a retry.
+/// Sends the step's request. Its reference is always the same, so that the supplier recognizes a retry.
 fn request(cx: &mut Ctx<'_, Desk>, trip: Trip, step: Step) {
     let order = Reference { trip, attempt: 0 };
     let (at, msg) = match step {

@@ -128,7 +128,7 @@ impl Node for Office {
             Msg::Need => self.hand_over(cx, from),
             Msg::Handover(number, vouchers) => self.take_over(cx, from, number, vouchers),
             Msg::Received(number) => {
-                // If a crash loses this, the handover is sent again, and the receiver recognises it.
+                // If a crash loses this, the handover is sent again, and the receiver recognizes it.
                 if let Some(last) = self.books.sent.get_mut(&from)
                     && last.number == number
                 {

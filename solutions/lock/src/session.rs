@@ -190,7 +190,7 @@ impl Session {
         let Phase::Asking(id) = lock.phase else {
             return;
         };
-        // Not from `now`: if the grant travelled for 250 ms, we would act 250 ms too long. Not from
+        // Not from `now`: if the grant traveled for 250 ms, we would act 250 ms too long. Not from
         // a retry either, because the server may have granted the first request.
         let valid_until = deadline(lock.asked_at, lock.ttl, cx.cfg().drift_ppm);
         if now >= valid_until {

@@ -80,7 +80,7 @@ impl Raft {
     pub(crate) fn extend_lease(&mut self, cx: &mut Ctx<'_, Self>) {
         let answered = self.membership().reached_by_quorum(|v| self.round_of(v));
         if let Some(sent) = self.lease.sent_at(answered) {
-            // Not from now: the followers' promises were running out while their answers travelled.
+            // Not from now: the followers' promises were running out while their answers traveled.
             self.lease.extend(sent + Raft::lease_time(cx));
         }
     }

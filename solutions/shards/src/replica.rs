@@ -73,7 +73,7 @@ impl<M: Machine> Replica<M> {
             raft::Ret::Role { mine, .. } => {
                 self.leads = mine;
                 if !mine {
-                    // Their entries may still be committed. The machine recognises the retries.
+                    // Their entries may still be committed. The machine recognizes the retries.
                     for call in std::mem::take(&mut self.waiting).into_values() {
                         cx.ret(call, Ret::TryAgain);
                     }

@@ -81,7 +81,7 @@ impl Follower {
         // Not `page.end`: we would never ask for the commits that did not fit into this page.
         self.position = Some(page.to());
         if page.to() == page.end {
-            // Not from now: a page that travelled for 90 ms lacks the commits of those 90 ms.
+            // Not from now: a page that traveled for 90 ms lacks the commits of those 90 ms.
             self.trusted_until = Some(asked + cx.cfg().trust);
             cx.set_timer(Timer::Follow, cx.cfg().poll_every);
         } else {
