@@ -1,5 +1,5 @@
 //! Your own tests. `cargo lab test cache --mine` runs them on the reference solution, where they must pass, and on
-//! each of our bugs, which they should catch. The page "Your own tests" in the book explains how points are awarded.
+//! each of our bugs, which they should catch. The page "How to work" in the book explains how points are awarded.
 
 use cache::{
     Cast, CastConfig, DatabaseConfig, Eviction, FrontendConfig, Key, LeaseConfig, Lru, Op,

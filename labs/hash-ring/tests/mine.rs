@@ -1,5 +1,5 @@
 //! Your own tests. `cargo lab test hash-ring --mine` runs them on the reference solution, where they must pass, and then on
-//! versions with bugs, which they should catch. The book's page "Your own tests" explains how they're scored. You don't need
+//! versions with bugs, which they should catch. The book's page "How to work" explains how they're scored. You don't need
 //! the simulator here, because a ring doesn't use a clock or a network. Call its functions and check the results.
 
 use hash_ring::{Member, Ring, Space, hash_key};

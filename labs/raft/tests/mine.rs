@@ -1,5 +1,5 @@
 //! Your own tests. `cargo lab test raft --mine` runs them on the reference solution, which
-//! must pass them, and on our stage 2 bugs, which they should catch. The page "Your own tests" in
+//! must pass them, and on our stage 2 bugs, which they should catch. The page "How to work" in
 //! the book shows how to write one.
 
 use dist_raft::{Command, Config, Entry, Msg, Op, Payload, Raft, Term, Timer, View};

@@ -1,6 +1,6 @@
 //! Your own tests. `cargo lab test lock --mine` runs them against the reference solution, where
-//! they must pass, and against buggy versions of it, where they should fail. The page "Your own
-//! tests" in the book walks through the first one.
+//! they must pass, and against buggy versions of it, where they should fail. The page "How to
+//! work" in the book walks through the first one.
 
 // ANCHOR: world
 use dist_lock::{Cast, CastConfig, ClientConfig, Name, Op, Ret, ServerConfig, View};

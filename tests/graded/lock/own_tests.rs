@@ -1,5 +1,5 @@
-//! The additional examples on the book's page "Your own tests". They don't catch any of the bugs
-//! that earn points.
+//! The additional examples on the book's page "Simulator and tools reference". They don't catch
+//! any of the bugs that earn points.
 
 // This part matches the top of the learner's `mine.rs`. The page adds the rest to that file.
 use dist_lock::{Cast, CastConfig, Name, Op, Ret, ServerConfig, View};
