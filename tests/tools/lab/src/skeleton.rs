@@ -55,14 +55,19 @@ fn collect(package: &Path, relative: &Path, sources: &mut Sources) -> Result<(),
 
 /// Returns the skeleton of the reference solution in the directory `solution`.
 pub fn derive(solution: &Path) -> Result<Sources, Error> {
+    derive_sources(&read_sources(solution)?, solution)
+}
+
+/// Returns the skeleton of `reference`. Errors name its files by their paths under `solution`.
+pub fn derive_sources(reference: &Sources, solution: &Path) -> Result<Sources, Error> {
     let mut skeletons = Sources::new();
-    for (path, text) in read_sources(solution)? {
-        let skeleton = derive_file(&text).map_err(|(line, message)| Error::Manifest {
-            file: solution.join(&path),
+    for (path, text) in reference {
+        let skeleton = derive_file(text).map_err(|(line, message)| Error::Manifest {
+            file: solution.join(path),
             line,
             message,
         })?;
-        skeletons.extend(skeleton.map(|skeleton| (path, skeleton)));
+        skeletons.extend(skeleton.map(|skeleton| (path.clone(), skeleton)));
     }
     Ok(skeletons)
 }
@@ -71,7 +76,7 @@ pub fn derive(solution: &Path) -> Result<Sources, Error> {
 /// but [`derive()`] turns them into the same skeleton.
 pub fn in_place_of_reference(solution: &Path) -> Result<Sources, Error> {
     let reference = read_sources(solution)?;
-    let mut skeletons = derive(solution)?;
+    let mut skeletons = derive_sources(&reference, solution)?;
     for (path, skeleton) in &mut skeletons {
         if markers::any(&reference[path]) {
             skeleton.insert_str(0, markers::SKELETON);

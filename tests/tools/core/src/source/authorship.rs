@@ -42,12 +42,14 @@ impl OwnFunction<'_> {
 impl Skeleton {
     /// Derives the skeleton from the reference in `solution`, or from a handout's stand-in for it.
     pub fn read(solution: &Path) -> Result<Skeleton, Error> {
-        let starter_files = skeleton::read_sources(solution)?
+        let reference = skeleton::read_sources(solution)?;
+        let sources = skeleton::derive_sources(&reference, solution)?;
+        let starter_files = reference
             .into_iter()
             .filter_map(|(file, text)| markers::any(&text).then_some(file))
             .collect();
         Ok(Skeleton {
-            sources: skeleton::derive(solution)?,
+            sources,
             starter_files,
         })
     }
