@@ -3,6 +3,10 @@
 //!
 //! A probe is a statement that prints [`MARK`]. The simulator records whatever a handler prints as
 //! an event in the trace, which is where [`super::reports`] finds the marks.
+//!
+//! These aren't the probes that `cargo lab` adds to a learner's functions. The debugger chooses its
+//! steps with the help of those, whereas these are the answer that we score it against, so it must
+//! not see them. They also mark a single match arm, because most steps run `on_message`.
 
 use lab::rust_text::{code_only, functions};
 use lab::skeleton::Sources;
