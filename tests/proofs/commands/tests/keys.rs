@@ -4,6 +4,7 @@
 
 use crate::support::Copy;
 use crate::support::seat::{KEYS, Seat};
+use std::fs::File;
 
 const IGNORED: &str = "ignored pasted text";
 const MARK_PASTES: &str = "\x1b[?2004h";
@@ -73,4 +74,39 @@ fn a_save_withdraws_the_question() {
     seat.wait_for("toy 1 is done");
     seat.press(b'l');
     assert!(!seat.wait_for("10 of 10 points").contains("[y/N]"));
+}
+
+/// Presses `n` while the tests of toy 1 are running, and then lets `add` return `sum`.
+fn press_n_during_a_run(copy: &Copy, sum: &str) -> Seat {
+    let path = copy.path("gate");
+    let gate = File::create(&path).unwrap();
+    gate.lock().unwrap();
+    let body = format!("std::fs::File::open({path:?}).unwrap().lock_shared().unwrap(); {sum}");
+    copy.edit("labs/toy/src/lib.rs", "left + right", &body);
+
+    let mut seat = Seat::of(copy.command("watch"));
+    seat.wait_for("save a file to run the tests");
+    seat.press(b'n');
+    seat.wait_for("A run is in progress. Leave toy 1 without waiting? [y/N] ");
+    gate.unlock().unwrap();
+    seat
+}
+
+#[test]
+fn a_run_that_passes_withdraws_the_question_about_leaving() {
+    let copy = Copy::solved("keys_n_passes");
+    let mut seat = press_n_during_a_run(&copy, "left + right");
+    seat.wait_for("toy 1 is done");
+    seat.press(b'n');
+    let shown = seat.wait_for("now at toy 2");
+    assert!(!shown.contains("[y/N]"), "{shown}");
+}
+
+#[test]
+fn a_run_that_fails_turns_leaving_into_skipping() {
+    let copy = Copy::solved("keys_n_fails");
+    let mut seat = press_n_during_a_run(&copy, "left * right");
+    seat.wait_for("You haven't finished toy 1.");
+    seat.answer("y");
+    seat.wait_for("now at toy 2");
 }

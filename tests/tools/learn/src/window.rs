@@ -274,6 +274,7 @@ impl<'w> Window<'w> {
         if is_retest_pending {
             self.test(scope)?;
         }
+        self.update_question_after_run()?;
         Ok(is_retest_pending)
     }
 

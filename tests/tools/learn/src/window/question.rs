@@ -124,14 +124,32 @@ impl<'w> Window<'w> {
 
     /// Handles the `n` key. We ask before leaving an unfinished stage.
     pub(super) fn offer_next(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
-        let name = &self.lab.name;
-        let number = self.stage.number();
-        if standing::load(self.workbook)?.is_done(name, self.stage) {
+        if standing::load(self.workbook)?.is_done(&self.lab.name, self.stage) {
             return self.advance(scope);
         }
+        self.ask(&self.question_to_leave(), Action::Next);
+        Ok(())
+    }
 
-        let text = format!("You haven't finished {name} {number}. Skip it?");
-        self.ask(&text, Action::Next);
+    fn question_to_leave(&self) -> String {
+        let stage = format!("{} {}", self.lab.name, self.stage.number());
+        if self.running.is_some() {
+            format!("A run is in progress. Leave {stage} without waiting?")
+        } else {
+            format!("You haven't finished {stage}. Skip it?")
+        }
+    }
+
+    /// Updates an open question about leaving the stage, once the run has ended. If the stage is
+    /// done, we drop the question but stay here, so that the learner gets to read the recap.
+    pub(super) fn update_question_after_run(&mut self) -> Result<(), Error> {
+        let is_about_leaving = |question: &mut Question| matches!(question.action, Action::Next);
+        if let Some(question) = self.question.take_if(is_about_leaving)
+            && !standing::load(self.workbook)?.is_done(&self.lab.name, self.stage)
+        {
+            let text = self.question_to_leave();
+            self.question = Some(Question { text, ..question });
+        }
         Ok(())
     }
 }
