@@ -317,14 +317,16 @@ fn a_step_runs_a_borrowed_test_once_its_own_pass() {
     let note = "Task 1.2 has to handle a zero.";
     copy.lab("test")
         .ends_with(1)
-        .has("5 tests: 4 passed, 1 failed")
+        .has("5 tests: 4 passed, 1 failed · 1 added once the rest passed")
         .has("FAILED      Zero adds nothing")
         .has("fn nothing_has_no_largest")
         .has(note);
     copy.lab("list").has("current  1  toy 1");
     copy.lab("replay").ends_with(1).has(note);
     copy.edit(LIB, WRONG, "right + left");
-    copy.lab("test toy zero_adds_nothing").ends_with(0);
+    copy.lab("test toy zero_adds_nothing")
+        .ends_with(0)
+        .has("1 test: 1 passed\n");
     copy.lab("list").has("1 of 1 steps done");
 
     // The full course's stage doesn't borrow.

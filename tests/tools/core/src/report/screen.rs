@@ -50,7 +50,13 @@ const BROKEN_DISK: &str = "broken disk:";
 /// Returns a line such as `  rpc 1   3 tests: 3 to do`.
 pub fn heading(lab: &str, result: &StageResult) -> String {
     let stage = paint(Color::Bold, &format!("{lab} {}", result.stage));
-    format!("  {stage}   {}", summary(result))
+    let mut line = format!("  {stage}   {}", summary(result));
+
+    let extra = result.tests.iter().filter(|test| test.is_extra).count();
+    if extra > 0 && extra < result.tests.len() {
+        line += &format!(" · {extra} added once the rest passed");
+    }
+    line
 }
 
 /// Returns the width of the name column, leaving room for the task number next to a to-do.

@@ -314,6 +314,7 @@ fn copy_record(record: Record, result: &mut TestResult) {
 fn blank_result(test: &Test, max: Points, verdict: Verdict, message: String) -> TestResult {
     TestResult {
         title: test.title.clone(),
+        is_extra: test.extra.is_some(),
         ..TestResult::blank(&test.name, &test.invariant, max, verdict, message)
     }
 }

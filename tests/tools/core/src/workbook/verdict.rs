@@ -115,6 +115,9 @@ pub struct TestResult {
     /// Only set for a stage's simplest failure.
     #[serde(skip)]
     pub explanation: Option<Explanation>,
+    /// Whether it's one of the tests that a short course step adds once its stage's own tests pass.
+    #[serde(skip)]
+    pub is_extra: bool,
 }
 
 /// The output of a test's process, without the lines from Rust's test harness.
@@ -270,6 +273,7 @@ impl TestResult {
             hits: None,
             sim_version: None,
             explanation: None,
+            is_extra: false,
         }
     }
 }
