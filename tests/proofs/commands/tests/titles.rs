@@ -239,6 +239,19 @@ fn a_search_for_a_title_finds_a_line_with_the_functions_name() {
 }
 
 #[test]
+fn a_step_only_retitles_tests_of_its_stage() {
+    let workbook = workbook();
+    for step in lab_core::short::steps(&workbook.root).unwrap() {
+        let lab = workbook.labs.iter().find(|lab| lab.name == step.lab);
+        let tests = lab.unwrap().stage(step.stage).unwrap().tests();
+        for name in step.titles.keys() {
+            let exists = tests.iter().any(|test| test.name == *name);
+            assert!(exists, "{} {} has no test `{name}`", step.lab, step.stage);
+        }
+    }
+}
+
+#[test]
 fn no_page_or_hint_cites_a_title_in_snake_case() {
     let workbook = workbook();
     let mut made_up = BTreeSet::new();

@@ -154,7 +154,7 @@ fn format_entry(tests: &[TestResult], index: usize, width: usize) -> String {
     });
     match same_failure {
         Some(first) if test.explanation.is_none() => {
-            let note = match &first.title {
+            let note = match first.screen_title() {
                 Some(title) => format!("like \"{title}\""),
                 None => format!("like {}", first.name),
             };

@@ -188,6 +188,9 @@ pub struct Test {
     /// Set if the short course added this test to the stage.
     #[serde(skip)]
     pub extra: Option<Extra>,
+    /// The short course's replacement for `title` on screens. Reports keep `title`.
+    #[serde(skip)]
+    pub step_title: Option<String>,
 }
 
 impl Test {
@@ -196,16 +199,21 @@ impl Test {
         self.function.as_ref().unwrap_or(&self.name)
     }
 
+    pub fn screen_title(&self) -> Option<&str> {
+        self.step_title.as_deref().or(self.title.as_deref())
+    }
+
     /// Returns true if `word` on a command line is this test's name, title or alias, ignoring case
     /// and punctuation. A `word` that ends in `…` was cut off by the screen, so it only has to
     /// match the beginning, and may match other tests too.
     pub fn is_called(&self, word: &str) -> bool {
         if let Some(start) = word.strip_suffix('…') {
-            return self.title.as_ref().unwrap_or(&self.name).starts_with(start);
+            return self.screen_title().unwrap_or(&self.name).starts_with(start);
         }
 
         let word = as_name(word);
-        let mut names = self.title.iter().chain([&self.name]).chain(&self.aliases);
+        let titles = self.title.iter().chain(&self.step_title);
+        let mut names = titles.chain([&self.name]).chain(&self.aliases);
         names.any(|name| as_name(name) == word)
     }
 
@@ -228,6 +236,7 @@ impl Test {
             fault_free: false,
             function: None,
             extra: None,
+            step_title: None,
         }
     }
 }

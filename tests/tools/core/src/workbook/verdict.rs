@@ -72,6 +72,9 @@ pub struct TestResult {
     /// What to display instead of the name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
+    /// A short course step's replacement for the title. It's only shown on screens.
+    #[serde(skip)]
+    pub step_title: Option<String>,
     pub invariant: String,
     pub points: Points,
     pub max: Points,
@@ -163,13 +166,17 @@ impl TestResult {
     /// Returns what a screen calls the test: its title, or its name if it has none. Commands accept
     /// either, but `cargo test` only knows the name.
     pub fn display_name(&self) -> &str {
-        self.title.as_deref().unwrap_or(&self.name)
+        self.screen_title().unwrap_or(&self.name)
     }
 
     /// Returns a label such as `fn an_ended_lease_is_absent`, if a screen shows a title instead of
     /// the function's name. A hunt's tests don't have titles, so it doesn't give theirs away.
     pub fn function_label(&self) -> Option<String> {
-        self.title.is_some().then(|| format!("fn {}", self.name))
+        self.screen_title().map(|_| format!("fn {}", self.name))
+    }
+
+    pub(crate) fn screen_title(&self) -> Option<&str> {
+        self.step_title.as_deref().or(self.title.as_deref())
     }
 
     /// Returns the test's title in snake case, or its name if it has none. Gradescope's report, a
@@ -253,6 +260,7 @@ impl TestResult {
         TestResult {
             name: name.to_string(),
             title: None,
+            step_title: None,
             invariant: invariant.to_string(),
             points: Points::default(),
             max,
