@@ -489,6 +489,24 @@ mod window {
         assert!(!screen.contains("obvious version"), "{screen}");
     }
 
+    #[test]
+    fn the_keys_include_w_while_the_diagram_would_work() {
+        let copy = begun("short_diagram_key");
+        let course = format!("{COURSE}ending = \"toy/1-sum.html?yours\"");
+        copy.write("tests/graded/short-course.toml", &course);
+        copy.edit(LIB, OWN_TODO, "left + 0 * right");
+        let mut seat = Seat::with_columns(copy.command("--no-open"), 80);
+        seat.wait_for("Press w to watch your code");
+        seat.wait_for(&format!("w watch  {KEYS}"));
+
+        copy.edit(LIB, "left + 0 * right", OWN_TODO);
+        seat.wait_for("to do");
+        let screen = seat.wait_for(KEYS);
+        assert!(!screen.contains("w watch"), "{screen}");
+        seat.press(b'q');
+        assert_eq!(seat.wait_for_exit().code(), Some(0));
+    }
+
     const TWO_OBVIOUS: &str = r#"
 [[step]]
 lab = "toy"

@@ -87,6 +87,8 @@ struct Window<'w> {
     outcome_on_screen: Option<Outcome>,
     /// Whether the last run has a failure to fix.
     has_failure: bool,
+    /// [`Outcome::are_tasks_written`] for the last run.
+    are_tasks_written: bool,
     /// Whether the last failure has a run that `p` can draw.
     has_diagram: bool,
     /// The test of a new catch, which `r` and `p` replay if no simulated run has failed.
@@ -132,6 +134,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         task_on_screen: None,
         outcome_on_screen: None,
         has_failure: false,
+        are_tasks_written: false,
         has_diagram: false,
         catch_to_replay: None,
         awaits_diagram: false,
@@ -237,6 +240,7 @@ impl<'w> Window<'w> {
         style::put("\n");
         self.outcome_on_screen = None;
         self.has_failure = false;
+        self.are_tasks_written = false;
         self.has_diagram = false;
         self.catch_to_replay = None;
         self.awaits_diagram = false;
@@ -303,6 +307,7 @@ impl<'w> Window<'w> {
         self.catches.record(&self.lab.name, &result);
         let outcome = Outcome { result, built };
         self.has_failure = outcome.failure().is_some();
+        self.are_tasks_written = outcome.are_tasks_written();
         let has_failed_run = outcome.failure().is_some_and(|test| test.replay.is_some());
         let catch = self.catches.newest(&self.lab.name, &outcome.result);
         self.catch_to_replay = catch

@@ -179,10 +179,15 @@ impl Window<'_> {
     }
 
     pub(super) fn show_keys(&self) {
-        if self.keys.is_some() {
-            let keys = self.workbook.hunt.as_ref().map_or(KEYS, |_| on_call::KEYS);
-            print_wrapped(&format!("\n  {}\n", paint(Color::Dim, keys)));
+        if self.keys.is_none() {
+            return;
         }
+        let keys = match self.workbook.hunt {
+            Some(_) => on_call::KEYS,
+            None if self.offers_diagram() => &format!("w watch  {KEYS}"),
+            None => KEYS,
+        };
+        print_wrapped(&format!("\n  {}\n", paint(Color::Dim, keys)));
     }
 }
 

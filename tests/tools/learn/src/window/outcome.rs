@@ -35,6 +35,11 @@ impl Outcome {
         regressions::best_failure(slice::from_ref(&self.result)).map(|(_, test)| test)
     }
 
+    /// Returns true if the code compiles, and no test reached a `todo!`.
+    pub(super) fn are_tasks_written(&self) -> bool {
+        self.is_built() && self.result.count(Verdict::Todo) == 0
+    }
+
     fn is_all_todo(&self) -> bool {
         self.result.all().all(|test| test.verdict == Verdict::Todo)
     }
@@ -105,7 +110,7 @@ impl Window<'_> {
                 Some(test) => {
                     add_failure(layout, self.lab, self.stage, test);
                     layout.add_prose(Part::Hints, &self.why_obvious_fails(test)?);
-                    layout.add_prose(Part::Diagram, &self.diagram_offer(&outcome.result));
+                    layout.add_prose(Part::Diagram, &self.diagram_offer());
                 }
                 None => add_tests(layout, &outcome.result),
             }

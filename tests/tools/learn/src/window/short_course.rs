@@ -19,7 +19,7 @@ use lab_core::run::trace::failures_dir;
 use lab_core::short::{self, Step};
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::progress::Progress;
-use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
+use lab_core::workbook::verdict::TestResult;
 use lab_core::workbook::{Workbook, standing};
 
 impl<'w> Window<'w> {
@@ -170,11 +170,16 @@ impl<'w> Window<'w> {
         self.short_course_step()?.ending.as_ref()
     }
 
-    /// Offers the step's interactive diagram below a failure. It would stop at a `todo!`, so every
-    /// task has to be written.
-    pub(super) fn diagram_offer(&self, result: &StageResult) -> String {
+    /// Returns true if the step has an interactive diagram that would work now. It would stop at a
+    /// `todo!`, so every task has to be written.
+    pub(super) fn offers_diagram(&self) -> bool {
         let is_served = matches!(self.book, Some(State::Serving(_)));
-        if self.diagram_page().is_none() || !is_served || result.count(Verdict::Todo) > 0 {
+        self.diagram_page().is_some() && is_served && self.are_tasks_written
+    }
+
+    /// Returns the line that offers the step's interactive diagram below a failure, if any.
+    pub(super) fn diagram_offer(&self) -> String {
+        if !self.offers_diagram() {
             return String::new();
         }
         let offer = "Press w to watch your code in a diagram that follows every save.";
