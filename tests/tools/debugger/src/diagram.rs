@@ -3,8 +3,12 @@
 
 use crate::format::{Event, Kind};
 use crate::run::Run;
+use crate::words::{UNNAMED_KIND, leading_words, with_names};
 use serde::Serialize;
 use std::collections::BTreeSet;
+
+/// The limit for a label that includes values. Any longer, and it wouldn't fit between two nodes.
+const MAX_LABEL_COLUMNS: usize = 12;
 
 /// Everything that the diagram draws between steps.
 #[derive(Default, Serialize)]
@@ -24,7 +28,8 @@ pub struct Arrow {
     pub sent: usize,
     /// The number of the step that received it, or `None` if it was lost.
     pub received: Option<usize>,
-    /// Its label without any values, such as `Cancel`.
+    /// Its label without any values, such as `Cancel`. If it starts with a value, this is its
+    /// beginning instead.
     pub kind: String,
     /// True if it's late or a duplicate.
     pub is_unusual: bool,
@@ -63,11 +68,17 @@ fn arrow(run: &Run, event: &Event) -> Option<Arrow> {
     }
 
     let sent = run.source(event);
+    let mut kind = run.label_kind(sent.label());
+    if kind == UNNAMED_KIND {
+        let label = with_names(sent.label(), &run.trace().nodes);
+        kind = leading_words(&label, MAX_LABEL_COLUMNS);
+    }
+
     Some(Arrow {
         nodes: (sent.node(), sent.to.unwrap_or(sent.node())),
         sent: message.sent_in + 1,
         received: message.received_in.map(|step| step + 1),
-        kind: run.label_kind(sent.label()),
+        kind,
         is_unusual: message.is_late_or_copy(),
     })
 }

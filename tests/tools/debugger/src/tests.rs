@@ -165,3 +165,19 @@ fn a_call_stays_in_flight_through_periods_without_events() {
     let run = Run::new(TraceFile::from_json(&file(json!([]), events).to_string()).unwrap());
     assert_eq!(crate::Chart::new(&run).series[0].values, [1, 1, 1, 1, 0, 1]);
 }
+
+#[test]
+fn an_arrow_shows_the_start_of_a_label_that_has_no_name() {
+    let mut run = sketch::Sketch::default();
+    for label in ["prepare · 1.1", "a1 -10 · 1.1", "a1 has 90 · 1.1"] {
+        run.step(1, "timer", "Tick").send(2, label).deliver();
+    }
+    let selection = Selection {
+        whole: true,
+        ..Selection::default()
+    };
+
+    let arrows = Story::of(&run.run(""), None, &selection).diagram.arrows;
+    let kinds: Vec<&str> = arrows.iter().map(|arrow| arrow.kind.as_str()).collect();
+    assert_eq!(kinds, ["prepare", "a1 -10 · 1.1", "a1 has 90 …"]);
+}

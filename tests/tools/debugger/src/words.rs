@@ -17,6 +17,8 @@ use crate::parts::{end_of_string, entry, parts};
 const LOCAL_TIME_SUFFIX: &str = "(own clock)";
 /// How many words [`first_words`] takes from a label.
 const MAX_KIND_WORDS: usize = 2;
+/// What [`first_words`] returns for a label that starts with a value, such as `a1 has 90`.
+pub(crate) const UNNAMED_KIND: &str = "a value";
 /// Words that [`first_words`] drops from the end of its result.
 const FILLER_WORDS: [&str; 8] = ["the", "a", "an", "of", "to", "for", "by", "is"];
 
@@ -217,7 +219,7 @@ pub(crate) fn first_words(label: &str) -> String {
     words.pop_if(|last| FILLER_WORDS.contains(last));
 
     if words.is_empty() {
-        "a value".into()
+        UNNAMED_KIND.into()
     } else {
         words.join(" ")
     }
