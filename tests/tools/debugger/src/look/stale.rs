@@ -158,16 +158,16 @@ fn explain(case: &Case<'_>, step: usize, rank: Rank) -> Vec<Finding> {
 
 /// Finds the step whose work `step` undid or repeated: the last one that wrote a field that `step`
 /// changed or, failing that, the one that received a newer message from the same sender.
+///
+/// The learner's fields come first, because our code may update its own with every message.
 fn overwritten_step(case: &Case<'_>, step: usize, rank: Rank) -> Option<Finding> {
     let run = case.run;
     run.changes(step)
         .iter()
         .filter(|change| !change.is_about_calls())
-        .filter_map(|change| {
-            let writer = case.setter(step, change)?;
-            Some(rank.at(writer).about(change))
-        })
-        .max_by_key(|finding| finding.step)
+        .filter_map(|change| Some((case.setter(step, change)?, change)))
+        .max_by_key(|&(writer, change)| (run.is_stage_field(change), writer))
+        .map(|(writer, change)| rank.at(writer).about(change))
         .or_else(|| run.overtaker(step).map(|newer| rank.at(newer)))
 }
 

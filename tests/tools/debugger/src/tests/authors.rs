@@ -67,6 +67,24 @@ fn prefers_the_field_that_the_learner_writes() {
 }
 
 #[test]
+fn follows_the_learners_field_back_from_a_late_message() {
+    let mut run = sketch_with_task();
+    run.step(2, "timer", "Tick").send(1, "Commit(1)");
+    run.detail("remark", "late");
+    let late = run.last("send");
+    run.step(2, "timer", "Tick").send(1, "Commit(2)");
+    run.deliver().change("commit", "0", "2");
+    run.step(1, "timer", "Retry").change("retries", "0", "1");
+    run.step(1, "recv", "").set("id", late);
+    run.change("commit", "2", "1").change("retries", "1", "0");
+    run.runs(&["advance"]);
+
+    let text = run.look_at("");
+    assert_contains(&text, "commit 0 → 2");
+    assert_omits(&text, "retries 0 → 1");
+}
+
+#[test]
 fn names_each_of_the_stages_functions_once_even_if_it_has_no_effect() {
     let mut run = sketch_with_task();
     for value in ["Value(1)", "Value(2)"] {
