@@ -126,6 +126,7 @@ pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
     // Whatever the ranks say, try to list the wrong response and the learner's own code.
     violation::promote_wrong_response(&case, &mut findings);
     own_code::promote(&case, &mut findings);
+    own_code::promote_named_nodes(&case, &mut findings);
     findings
 }
 

@@ -6,9 +6,12 @@
 //!
 //! For example, a leader answers a read too early. The rules find the response and two heartbeats,
 //! and we replace one heartbeat with the step in which `start_read` queued the read.
+//!
+//! A step of ours that's left after that can still make way for a node that the failure names.
 
 use super::{Case, Finding, MAX_POINTERS, Rank, shown_count};
 use crate::outline::Function;
+use crate::words::{has_phrase, with_names};
 use std::collections::BTreeSet;
 
 /// Adds steps to "Look at" until they cover the stage's functions, or there's no room left.
@@ -65,6 +68,48 @@ fn best_new_step(case: &Case<'_>, covered: &BTreeSet<&Function>) -> Option<usize
         .filter(|&step| new_functions(step) > 0 && !case.is_about_other_key(step))
         .filter(|&step| !run.is_first_start(step) && !run.is_idle_timer(step))
         .max_by_key(|&step| (new_functions(step), case.mentions_subject(step), step))
+}
+
+/// Lists the last response of each node that the violation's message names but "Look at" leaves
+/// out, such as S2 in "S1 answered a read, although S2 had committed a newer value". It only takes
+/// the place of a step that ran nothing but our code, and whose node stays on the list.
+pub(super) fn promote_named_nodes(case: &Case<'_>, findings: &mut Vec<Finding>) {
+    let run = case.run;
+    let nodes = &run.trace().nodes;
+    let message = with_names(run.violation_message(), nodes);
+    // Any further lines list the run's operations and faults, which can name every node.
+    let sentence = message.lines().next().unwrap_or_default();
+
+    for lane in nodes.iter().filter(|lane| has_phrase(sentence, &lane.name)) {
+        let shown = &findings[..shown_count(findings)];
+        let count_on = |node| {
+            shown
+                .iter()
+                .filter(|finding| run.node(finding.step) == node)
+                .count()
+        };
+        let is_spare = |finding: &Finding| {
+            run.runs_only_our_code(finding.step)
+                && can_give_way(case, finding)
+                && count_on(run.node(finding.step)) > 1
+        };
+        let is_relevant_response =
+            |&step: &usize| run.responds(step) && !case.is_about_other_key(step);
+
+        if count_on(Some(lane.id)) == 0
+            && let Some(slot) = shown.iter().rposition(is_spare)
+            && let Some(step) = case.backwards_on(lane.id).find(is_relevant_response)
+        {
+            findings.retain(|finding| finding.step != step);
+            let mut response = findings[slot].rank.at(step);
+            response.is_plain_response = true;
+
+            // The replay should still show the step that gave way.
+            let mut spare = std::mem::replace(&mut findings[slot], response);
+            spare.rank = Rank::Context;
+            findings.push(spare);
+        }
+    }
 }
 
 /// Returns false for a step that ran one of the stage's functions, and for those without which the

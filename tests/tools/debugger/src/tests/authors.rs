@@ -85,6 +85,23 @@ fn follows_the_learners_field_back_from_a_late_message() {
 }
 
 #[test]
+fn a_step_of_ours_gives_way_to_a_node_that_the_violation_names() {
+    let mut run = sketch_with_task();
+    run.step(2, "op", "Write(9)").answer("Stored");
+    for _ in 0..3 {
+        run.step(1, "op", "Write(5)").answer("Done");
+    }
+    run.step(1, "op", "Read")
+        .runs(&["advance"])
+        .answer("Value(5)");
+
+    assert_omits(&run.look_at("S1 returned an old value"), "S2");
+    let text = run.look_at("S1 returned an old value, although S2 had a newer one");
+    assert_contains(&text, "S2 is asked Write(9); it answers Stored");
+    assert_contains(&text, "answers Value(5)");
+}
+
+#[test]
 fn names_each_of_the_stages_functions_once_even_if_it_has_no_effect() {
     let mut run = sketch_with_task();
     for value in ["Value(1)", "Value(2)"] {
