@@ -158,7 +158,7 @@ fn old_news(story: &mut Story<Door>) {
 /// would cover up the damage.
 fn overtaken(story: &mut Story<Door>, change: i64) {
     let door = story.one_of(&DOORS);
-    let others = Vec::from_iter(DOORS.into_iter().filter(|other| *other != door));
+    let others: Vec<Addr> = DOORS.into_iter().filter(|other| *other != door).collect();
     let pass = |story: &mut Story<Door>, gap| {
         story.ask(door.0 - 1, door, &|turn| Op::Pass { seq: turn.nth + 1, change });
         story.wait_until(story.now() + gap);
@@ -170,8 +170,8 @@ fn overtaken(story: &mut Story<Door>, change: i64) {
         story.wait_for(ms(200), &|story| others.iter().all(|other| story.is_idle(other.0 - 1)));
     };
 
-    // The shortest gap gives the shortest replay. The longest is all the time that SameCount allows,
-    // so even the slowest design sends something.
+    // The shortest gap gives the shortest replay. The longest is all the time that SameCount
+    // allows, so even the slowest design sends something.
     for gap in [ms(150), ms(500), ms(2_000)] {
         story.begin_episode();
         story.hold(&[door], &others);

@@ -13,8 +13,8 @@ const programs = fs.mkdtempSync(path.join(os.tmpdir(), 'ending-check-'));
 process.on('exit', () => [calls, programs].forEach((dir) => fs.rmSync(dir, { recursive: true })));
 const read = (file) => fs.readFileSync(file, 'utf8');
 
-// Solves the learner's tasks so that each creates a file in `calls` when it runs, and one in `programs` that's named after its
-// executable. Returns the names of the files in `calls`.
+// Solves the learner's tasks so that each creates a file in `calls` when it runs, and one in
+// `programs` that's named after its executable. Returns the names of the files in `calls`.
 async function solve(lab) {
   const files = fs.readdirSync(`labs/${lab}/src`, { recursive: true }).filter((name) => name.endsWith('.rs')).map((name) => `labs/${lab}/src/${name}`);
   const tasks = files.flatMap((file) => [...read(file).matchAll(/(fn (\w+)[^{]*\{)\s*todo!\("task/g)].map(([, head, name]) => ({ file, head, name })));

@@ -21,7 +21,8 @@ cargo ${NEWEST_RUST:+"+$NEWEST_RUST"} clippy --quiet --all-targets --no-deps -- 
 echo "ok      new-system: the crate passes its tests and lints with the installed program's copy"
 timeout 900 node "$browser/own-system.mjs"
 
-# Edits the file $1 with the sed script $2, expects both simulated tests to fail with the message $3, and undoes the edit.
+# Edits the file $1 with the sed script $2, expects both simulated tests to fail with the
+# message $3, and undoes the edit.
 fails_with() {
   cp "$1" "$place/original"
   sed -i "$2" "$1"

@@ -160,8 +160,8 @@ impl Checker<Door> for Promises {
     }
 }
 
-/// MonotonicReads, for runs without crashes. A count doesn't say which passages it includes, so this
-/// only notices one that drops before anyone has left, or rises before anyone has entered.
+/// MonotonicReads, for runs without crashes. A count doesn't say which passages it includes, so
+/// this only notices one that drops before anyone has left, or rises before anyone has entered.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct MonotonicReads {
     last_reads: Map<Addr, (OpId, i64)>,

@@ -166,8 +166,8 @@ fn start_and_cut(run: &mut Run, outage: &Outage, bystanders: &[Id], cut_at: u64)
         }
     };
     let cut = |run: &mut Run| {
-        let up =
-            Vec::from_iter(GROUPS.into_iter().filter(|group| *group != outage.down).map(server));
+        let up: Vec<_> =
+            GROUPS.into_iter().filter(|group| *group != outage.down).map(server).collect();
         run.cut_link(up[0], up[1]);
         run.cut_link(up[1], up[0]);
     };

@@ -1,4 +1,5 @@
-//! A learner who started the real short course in the order of release 0.6, and then pulled today's.
+//! A learner who started the real short course in the order of release 0.6, and then pulled
+//! today's.
 
 use crate::support::Copy;
 use lab_core::short;
@@ -71,7 +72,9 @@ fn resume(copy: &Copy) -> String {
     let code = || {
         let view = view(copy);
         let sources = view.labs.iter().map(|lab| view.lab_folder(&lab.name));
-        Vec::from_iter(sources.map(|dir| learner_sources::texts(&dir)))
+        sources
+            .map(|dir| learner_sources::texts(&dir))
+            .collect::<Vec<_>>()
     };
     let before = code();
     let output = copy.lab("short").ends_with(0).out.clone();

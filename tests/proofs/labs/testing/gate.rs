@@ -30,7 +30,8 @@ fn a_false_alarm_about_a_long_history_cancels_a_catch() {
 #[test]
 fn a_workload_that_iterates_over_a_hash_set_loses_its_catches() {
     let next = |turn: &Turn<'_>, dice: &mut Dice| {
-        let server = HashSet::<u32>::from_iter(0..SERVERS).into_iter().next()?;
+        let servers: HashSet<u32> = (0..SERVERS).collect();
+        let server = servers.into_iter().next()?;
         Some(Request { server, ..workload::next(turn, dice)? })
     };
     let why = judge_catch_with_key(Suite { next, ..STAGE_2 }, DUTY, 1, None).unwrap_err();

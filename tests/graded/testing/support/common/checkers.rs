@@ -136,7 +136,7 @@ fn first(
 /// Removes the jobs that `keep` rejects from every list, along with the calls about them.
 pub fn with_jobs(history: &[Call], keep: impl Fn(Job) -> bool) -> Vec<Call> {
     let kept = history.iter().filter(|call| job_of(call).is_none_or(&keep));
-    let mut rest = Vec::from_iter(kept.cloned());
+    let mut rest: Vec<Call> = kept.cloned().collect();
     for call in &mut rest {
         if let Outcome::Listed { jobs, .. } = &mut call.outcome {
             jobs.retain(|job| keep(*job));

@@ -19,7 +19,7 @@ pub fn histories(with_claims: bool) -> impl Iterator<Item = Vec<Call>> {
 pub fn with_copies(seed: u64, with_claims: bool) -> impl Iterator<Item = Vec<Call>> {
     let mut rolls = Rolls::new(seed);
     let original = correct(seed, with_claims, &mut rolls);
-    let copies = Vec::from_iter((0..COPIES).map(|_| changed(&original, &mut rolls)));
+    let copies: Vec<_> = (0..COPIES).map(|_| changed(&original, &mut rolls)).collect();
     [original].into_iter().chain(copies)
 }
 

@@ -31,7 +31,7 @@ pub fn objection(check: Check, history: &[Call]) -> Option<String> {
         Outcome::Listed { jobs, .. } => jobs.as_slice(),
         _ => &[],
     });
-    let jobs = BTreeSet::from_iter(history.iter().filter_map(job_of).chain(listed.copied()));
+    let jobs: BTreeSet<_> = history.iter().filter_map(job_of).chain(listed.copied()).collect();
 
     let about_one_job = jobs.iter().find_map(|job| {
         let (message, drawing) = draw_objection(check, &with_jobs(history, |other| other == *job))?;
@@ -56,14 +56,14 @@ fn draw_objection(check: Check, history: &[Call]) -> Option<(String, String)> {
 
     let end = end_of(&history[culprit])?;
     let is_earlier_write = |call: &Call| job_of(call).is_some() && call.start < end;
-    let mut shown = BTreeSet::from_iter(calls);
+    let mut shown: BTreeSet<usize> = calls.into_iter().collect();
     for index in (0..history.len()).rev() {
         if shown.len() < MAX_ROWS && is_earlier_write(&history[index]) {
             shown.insert(index);
         }
     }
 
-    let rows = Vec::from_iter(shown.iter().map(|index| history[*index].clone()));
+    let rows: Vec<Call> = shown.iter().map(|index| history[*index].clone()).collect();
     Some((message, draw(&rows, &[shown.range(..culprit).count()])))
 }
 
