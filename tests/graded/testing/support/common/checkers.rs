@@ -44,6 +44,7 @@ impl Duty {
         examples.iter().cloned().chain(self.public_histories()).chain(secret)
     }
 
+    /// `cargo lab` looks for "doesn't count while", and repeats the reason above the failure.
     pub fn does_not_count(self) -> String {
         let test = self.false_alarm_test;
         format!("this test doesn't count while your checker raises false alarms: see {test}")
@@ -111,6 +112,28 @@ pub fn check_evidence(
     Err(format!("your checker says \"{message}\", but {problem}"))
 }
 
+/// Describes a false alarm about a run of a correct board. A run has hundreds of calls, so we only
+/// draw those that make `check` object, and those that show why it shouldn't.
+pub fn describe_false_alarm(check: Check, history: &[Call], objection: &Violation) -> String {
+    // Indexes change when we remove calls, but no two calls have the same start.
+    let starts = |history: &[Call], calls: &[usize]| -> Vec<u64> {
+        calls.iter().filter_map(|index| Some(history.get(*index)?.start)).collect()
+    };
+    let says = |message| format!("this board is correct, but your checker says \"{message}\"");
+    let same_alarm = |excerpt: &[Call]| {
+        let Violation { message, calls } = check(excerpt).err()?;
+        // The debugger explains the calls that the checker named in the full run.
+        let is_same = starts(excerpt, &calls) == starts(history, &objection.calls);
+        (is_same && referee::wrong_calls(excerpt, referee::ALL).is_empty())
+            .then(|| format!("{} (some calls left out)\n{}", says(message), draw(excerpt, &calls)))
+    };
+
+    let excerpts = jobs_in(history).into_iter().map(|job| with_jobs(history, |other| other == job));
+    first(excerpts, &same_alarm).unwrap_or_else(|| {
+        format!("{}\n{}", says(objection.message.clone()), draw(history, &objection.calls))
+    })
+}
+
 /// Finds the first history that `complaint` objects to, removes the jobs and calls that don't
 /// matter, and returns the complaint about what's left.
 fn first(
@@ -131,6 +154,15 @@ fn first(
         }
     }
     complaint(&history)
+}
+
+/// Every job that a call is about, or that a list shows.
+pub fn jobs_in(history: &[Call]) -> BTreeSet<Job> {
+    let listed = history.iter().flat_map(|call| match &call.outcome {
+        Outcome::Listed { jobs, .. } => jobs.as_slice(),
+        _ => &[],
+    });
+    history.iter().filter_map(job_of).chain(listed.copied()).collect()
 }
 
 /// Removes the jobs that `keep` rejects from every list, along with the calls about them.

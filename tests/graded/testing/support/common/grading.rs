@@ -6,7 +6,7 @@
 //! The runs on the broken boards always use the same seeds, because secret ones would add luck. A
 //! seed key only adds histories that a correct checker can't get wrong.
 
-use super::checkers::{Duty, MOST_CALLS, check_evidence, rejects_histories};
+use super::checkers::{Duty, MOST_CALLS, check_evidence, describe_false_alarm, rejects_histories};
 use super::drawing::draw;
 use super::lessons::BOARDS;
 use super::runs::{Check, Suite, correct_version, plain_history};
@@ -71,8 +71,7 @@ impl Checker<Server> for NoFalseAlarm {
         let calls = step.calls();
         let history = plain_history(calls);
         let Err(objection) = (self.0)(&history) else { return Ok(()) };
-        let (message, drawing) = (&objection.message, draw(&history, &objection.calls));
-        let text = format!("this board is correct, but your checker says \"{message}\"\n{drawing}");
+        let text = describe_false_alarm(self.0, &history, &objection);
         let named = objection.calls.iter().filter_map(|index| calls.get(*index));
         let violation = sim::Violation::new(NO_FALSE_ALARM, text);
         let violation = violation.about(named.clone().map(|call| call.id));
@@ -152,7 +151,7 @@ pub fn describe_catch(check: Check, board: usize, tally: &Tally) -> String {
     lines.push(format!("To replay this bug: `cargo lab replay testing catches_board_{board}`"));
 
     lines.push(String::new());
-    lines.extend(reveal::objection(check, &tally.catches[0].1));
+    lines.extend(reveal::objection(check, board, &tally.catches[0].1));
     lines.push(reveal::code(board));
     lines.push(margin(tally));
     lines.join("\n")

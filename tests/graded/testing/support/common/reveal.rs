@@ -1,14 +1,14 @@
 //! Shows a learner the bug that they caught. Only call this once the catch counts.
 
-use super::checkers::{check_evidence, with_jobs};
+use super::checkers::{check_evidence, jobs_in, with_jobs};
 use super::drawing::{draw, end_of};
 use super::lessons::BOARDS;
 use super::long::job_of;
-use super::mistakes::faulty_lines;
+use super::mistakes::{faulty_lines, stored_id};
 use super::runs::{Check, Suite, correct_version, plain_history};
 use super::server::{Server, Version};
 use super::{notes, referee};
-use dist_testing::{Call, Outcome, Violation};
+use dist_testing::{Call, Op, Outcome, Violation};
 use sim::{Checker, Scenario, Step};
 use std::collections::BTreeSet;
 
@@ -26,15 +26,14 @@ pub fn code(board: usize) -> String {
 
 /// Draws what `check` objects to in a history that it has caught, or returns `None` if it no longer
 /// objects. A run has hundreds of calls, so we only keep those about one job if that's enough.
-pub fn objection(check: Check, history: &[Call]) -> Option<String> {
-    let listed = history.iter().flat_map(|call| match &call.outcome {
-        Outcome::Listed { jobs, .. } => jobs.as_slice(),
-        _ => &[],
-    });
-    let jobs: BTreeSet<_> = history.iter().filter_map(job_of).chain(listed.copied()).collect();
+pub fn objection(check: Check, board: usize, history: &[Call]) -> Option<String> {
+    // IDs that the board can't tell apart count as one job.
+    let stored = |job| stored_id(BOARDS[board - 1].0, job);
+    let jobs: BTreeSet<_> = jobs_in(history).into_iter().map(stored).collect();
 
     let about_one_job = jobs.iter().find_map(|job| {
-        let (message, drawing) = draw_objection(check, &with_jobs(history, |other| other == *job))?;
+        let excerpt = with_jobs(history, |other| stored(other) == *job);
+        let (message, drawing) = draw_objection(check, &excerpt)?;
         Some(format!("Your checker says \"{message}\" (some calls left out):\n{drawing}"))
     });
     about_one_job.or_else(|| {
@@ -44,7 +43,8 @@ pub fn objection(check: Check, history: &[Call]) -> Option<String> {
 }
 
 /// Returns the checker's message, and a drawing of the calls that it names. A checker needn't name
-/// the call that set up the bug, so we add the latest writes before the wrong response.
+/// the call that set up the bug, so we add an `Add` and the latest writes before the wrong
+/// response.
 fn draw_objection(check: Check, history: &[Call]) -> Option<(String, String)> {
     let violation = check(history).err()?;
     let wrong = referee::wrong_calls(history, referee::ALL);
@@ -55,10 +55,20 @@ fn draw_objection(check: Check, history: &[Call]) -> Option<(String, String)> {
     let culprit = wrong_and_named.max_by_key(|index| end_of(&history[*index]))?;
 
     let end = end_of(&history[culprit])?;
-    let is_earlier_write = |call: &Call| job_of(call).is_some() && call.start < end;
-    let mut shown: BTreeSet<usize> = calls.into_iter().collect();
-    for index in (0..history.len()).rev() {
-        if shown.len() < MAX_ROWS && is_earlier_write(&history[index]) {
+    let is_earlier_write =
+        |index: &usize| job_of(&history[*index]).is_some() && history[*index].start < end;
+    let writes = (0..history.len()).filter(is_earlier_write);
+    // An `Add` that was rejected explains the least. If the board confused several IDs, the largest
+    // is one that it changed.
+    let adds = writes.clone().filter(|index| matches!(history[*index].op, Op::Add(_)));
+    let add = adds.max_by_key(|index| {
+        let call = &history[*index];
+        (!matches!(call.outcome, Outcome::Rejected { .. }), job_of(call))
+    });
+
+    let mut shown: BTreeSet<usize> = calls.into_iter().chain(add).collect();
+    for index in writes.rev() {
+        if shown.len() < MAX_ROWS {
             shown.insert(index);
         }
     }

@@ -268,6 +268,12 @@ fn claims_by(worker: u32, job: Job) -> usize {
     notes::count(|client, op| client == worker && matches!(op, Op::Claim(it) if it == job))
 }
 
+/// The ID that the board really stores when a client adds `job`. A catch needs it to draw the calls
+/// about both IDs.
+pub fn stored_id(mistake: Mistake, job: Job) -> Job {
+    if mistake == CutsIds { job & 0xffff } else { job }
+}
+
 /// Quotes the code of one mistake from this file: the first statement or match arm that names it in
 /// a documented method, below that method's doc comment.
 pub fn faulty_lines(mistake: Mistake) -> String {
