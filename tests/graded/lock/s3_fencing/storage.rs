@@ -79,6 +79,19 @@ fn a_write_that_was_on_its_way_is_refused() {
             w.run_for(ms(50));
             refused(w, late);
         });
+        t.script(&fenced(&[A, B]), Fencing::default(), |w| {
+            takes(w, A, FREE);
+            // This time the storage accepts the `Open`, and the write itself is held back.
+            let late = write_under_way(w, A, "from A");
+            w.pause(A);
+            w.run_for(TTL + TTL / 10);
+            takes(w, B, "A was paused for more than a TTL");
+            writes(w, B, "from B");
+            w.resume(A);
+            w.deliver(A, STORAGE, is_write);
+            w.run_for(ms(50));
+            refused(w, late);
+        });
     });
 }
 
