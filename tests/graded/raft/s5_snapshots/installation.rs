@@ -145,6 +145,44 @@ fn a_snapshot_that_comes_late_turns_nothing_back() {
             }
             all_have(w, &THREE, 7);
         });
+        // A single late chunk can't be installed, so this snapshot has to fit in one message.
+        t.script(&in_one_piece(4), all(), |w| {
+            elect(w, S1);
+            fill(w, S1, 1..=1);
+            w.isolate(S3);
+            fill(w, S1, 2..=4);
+            w.hold(S1, S3);
+            w.heal();
+            for _ in 0..20 {
+                if w.waiting().iter().any(|(.., msg)| is_snapshot(msg)) {
+                    break;
+                }
+                if !give(w, S1, S3, any) {
+                    w.fire(S1, &HEARTBEAT);
+                    w.run_for(ms(2));
+                }
+            }
+            let is_held = w.waiting().iter().any(|(.., msg)| is_snapshot(msg));
+            w.expect(is_held, "S1 compacted its log, but it didn't send a snapshot");
+
+            // That snapshot takes 3 s. Meanwhile, S1 sends another, and S3 moves past both.
+            w.delay(S1, S3, ms(3_000));
+            w.release(S1, S3);
+            w.delay(S1, S3, ms(1));
+            for _ in 0..4 {
+                beat(w, S1);
+            }
+            fill(w, S1, 5..=10);
+            beat(w, S1);
+            all_have(w, &THREE, 10);
+
+            let applied = shop(w, S3).applied;
+            w.run_for(ms(3_000));
+            w.same(shop(w, S3).applied, applied, "S3's applied index, after a late snapshot");
+            fill(w, S1, 11..=12);
+            beat(w, S1);
+            all_have(w, &THREE, 12);
+        });
     });
 }
 
