@@ -479,13 +479,13 @@ fn a_participant_forces_few_writes() {
 /// Adds a client that runs one transaction at a time, each at a single bank, and aborts those whose
 /// `seq` is a multiple of 4. It retries a commit until it's acknowledged, and an abort until the
 /// bank no longer knows the transaction.
-fn program(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
-    scene.client(name, |turn| {
-        Some(Ask { node: CLIENT, op: next(turn), after: ms(turn.draw.below(8)) })
+fn program(scene: Scenario<Cast>, name: &'static str, begin: Begin) -> Scenario<Cast> {
+    scene.client(name, move |turn| {
+        Some(Ask { node: CLIENT, op: next(turn, begin), after: ms(turn.draw.below(8)) })
     })
 }
 
-fn next(turn: &Turn<'_, Cast>) -> Op {
+fn next(turn: &Turn<'_, Cast>, begin: Begin) -> Op {
     let last = turn.past().next().map(|call| &call.op);
     let Some(Op::Ask(bank, Msg::Request(gid, last)) | Op::Say(bank, Msg::Request(gid, last))) =
         last
@@ -514,12 +514,27 @@ fn next(turn: &Turn<'_, Cast>) -> Op {
 }
 
 /// Returns the first step of the client's next transaction.
-fn begin(turn: &Turn<'_, Cast>) -> Op {
+type Begin = fn(&Turn<'_, Cast>) -> Op;
+
+/// Every transaction needs its bank's first account, so many are rejected. An abort after a yes
+/// takes four turns, which makes the next `seq` a multiple of 4 again.
+fn often_aborting(turn: &Turn<'_, Cast>) -> Op {
     let gid = Gid { epoch: turn.client + 1, ..tx(turn.nth as u32 + 1) };
     let bank = *turn.one_of(1, &[A, B]);
     let which = turn.draw.again(2).below(2) as usize;
     let jobs = [on(bank, which, Action::Add(1)), on(bank, 0, Action::Add(1))];
     Op::Ask(bank, Msg::Request(gid, work(1, &jobs)))
+}
+
+/// The client tries to commit three transactions out of four. Each only needs one account, so a
+/// bank can commit one while another is prepared.
+fn mostly_committing(turn: &Turn<'_, Cast>) -> Op {
+    let is_work = |op: &Op| matches!(op, Op::Ask(_, Msg::Request(_, Request::Work { .. })));
+    let begun = turn.past().filter(|call| is_work(&call.op)).count();
+    let gid = Gid { epoch: turn.client + 1, ..tx(begun as u32 + 1) };
+    let bank = *turn.one_of(1, &[A, B]);
+    let which = turn.draw.again(2).below(2) as usize;
+    Op::Ask(bank, Msg::Request(gid, work(1, &[on(bank, which, Action::Add(1))])))
 }
 
 #[test]
@@ -529,14 +544,21 @@ fn many_runs_with_crashes() {
         (faults.crash, faults.crash_in_handler, faults.slow_sync) = (0.05, 0.01, 0.05);
         let banks = [A, B];
         let faults = faults.only(FaultKind::Crash, &banks).only(FaultKind::CrashInHandler, &banks);
-        let scene = ["first program", "second program"]
-            .into_iter()
-            .fold(by_hand(&banks), program)
-            .with_faults(faults)
-            .patience(ms(30))
-            .may_stay_unanswered()
-            .lasting(ms(1_500), ms(500));
-        t.swarm(&scene, (Promise::default(), Agreement::default()));
+        let scene = |begin: Begin| {
+            ["first program", "second program"]
+                .into_iter()
+                .fold(by_hand(&banks), |scene, name| program(scene, name, begin))
+                .with_faults(faults.clone())
+                .patience(ms(30))
+                .may_stay_unanswered()
+                .lasting(ms(1_500), ms(500))
+        };
+        let checkers = (Promise::default(), Agreement::default());
+        t.swarm(&scene(often_aborting), checkers.clone());
+
+        let is_commit =
+            |ret: &Ret| matches!(ret, Ret::Heard(Msg::Reply(_, Reply::Finished(Decision::Commit))));
+        t.swarm(&scene(mostly_committing).must_succeed(0.02, is_commit), checkers);
     });
 }
 
