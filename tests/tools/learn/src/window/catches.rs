@@ -18,7 +18,11 @@ use lab_core::workbook::progress::Progress;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use std::cmp::Reverse;
 
+/// The invariants of the tests that a false alarm cancels.
+const CATCH_INVARIANTS: [&str; 2] = ["BugCaught", "Coverage"];
 const WARNING: &str = "Warning: ";
+/// In the message of a test that can't earn points yet, this comes before the reason.
+const DOES_NOT_COUNT: &str = "doesn't count while ";
 const MARGIN: &str = "       ";
 
 /// Remembers the order in which tests first passed.
@@ -107,6 +111,12 @@ impl Catches {
             }
         }
 
+        // The screen only explains one failure, which doesn't say why all the others failed too.
+        if let Some(reason) = result.tests.iter().find_map(reason_for_not_counting) {
+            let line = format!("  Your catches don't count while {reason}.\n");
+            layout.add_prose(Part::CatchNotes, &line);
+        }
+
         for (index, test) in catches.into_iter().enumerate() {
             let remarks = screen::remarks(test);
             let mut lines = remarks.lines().filter(|line| !line.is_empty());
@@ -120,7 +130,10 @@ impl Catches {
                 layout.remove(Part::Tests);
                 layout.add_prose(Part::Catch, &heading);
                 for line in lines {
-                    layout.add_quoted(Part::Catch, MARGIN, line);
+                    // As part of the margin, the indentation also applies to a wrapped row.
+                    let text = line.trim_start();
+                    let margin = format!("{MARGIN}{}", &line[..line.len() - text.len()]);
+                    layout.add_quoted(Part::Catch, &margin, text);
                 }
                 continue;
             }
@@ -139,6 +152,15 @@ impl Catches {
 fn label(test: &TestResult) -> String {
     let remarks = screen::remarks(test);
     remarks.split([':', '\n']).take(1).collect()
+}
+
+/// Returns a clause such as `your checker raises false alarms`, if that's why `test` failed.
+fn reason_for_not_counting(test: &TestResult) -> Option<&str> {
+    let (_, rest) = test.message.split_once(DOES_NOT_COUNT)?;
+    let (reason, _) = rest.split_once(':')?;
+    CATCH_INVARIANTS
+        .contains(&test.invariant.as_str())
+        .then_some(reason)
 }
 
 fn is_catch(test: &TestResult) -> bool {
@@ -169,13 +191,17 @@ mod tests {
             test.output.remarks = format!("Board {board}\n{warning}\ndrawing {board}\n");
             test
         };
+        screen_of(catches, [1, 2, 3, 4].iter().map(test).collect())
+    }
+
+    fn screen_of(catches: &mut Catches, tests: Vec<TestResult>) -> String {
         let result = StageResult {
             stage: 2,
             title: String::new(),
-            points: none,
-            max: none,
+            points: Points::default(),
+            max: Points::default(),
             hints_used: 0,
-            tests: [1, 2, 3, 4].iter().map(test).collect(),
+            tests,
             stars: Vec::new(),
         };
 
@@ -210,6 +236,38 @@ mod tests {
         let screen = screen_after(&mut catches, &[3, 4]);
         let expected = "drawing 4\n  Also new: Board 3\n  No longer caught: Board 1\n";
         assert!(screen.contains(expected), "{screen}");
+    }
+
+    fn board_1(verdict: Verdict, message: &str) -> TestResult {
+        let none = Points::default();
+        TestResult::blank(
+            "catches_board_1",
+            "BugCaught",
+            none,
+            verdict,
+            message.into(),
+        )
+    }
+
+    #[test]
+    fn the_screen_says_that_a_false_alarm_cancels_the_catches() {
+        let message = "this test doesn't count while your checker raises false alarms: see a_test";
+        let tests = vec![board_1(Verdict::Failed, message)];
+        assert_eq!(
+            screen_of(&mut Catches::default(), tests),
+            "  Your catches don't count while your checker raises false alarms.\n"
+        );
+    }
+
+    #[test]
+    fn a_wrapped_line_of_code_keeps_its_indentation() {
+        let mut test = board_1(Verdict::Passed, "");
+        test.output.remarks = format!("Board 1\n\n      {} && b\n", "a".repeat(66));
+        let screen = screen_of(&mut Catches::default(), vec![test]);
+        assert!(
+            screen.ends_with(&format!("\n{MARGIN}        && b\n")),
+            "{screen}"
+        );
     }
 
     #[test]

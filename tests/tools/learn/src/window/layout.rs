@@ -20,7 +20,7 @@ pub enum Part {
     Files,
     /// The bug that the learner's tests have caught for the first time.
     Catch,
-    /// Which other catches are new or lost, and how to see all of the newest.
+    /// Which catches are also new, lost or canceled, and how to see all of the newest.
     CatchNotes,
     /// The catches that the learner could easily lose.
     Warnings,
