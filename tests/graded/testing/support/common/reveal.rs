@@ -58,16 +58,14 @@ fn draw_objection(check: Check, history: &[Call]) -> Option<(String, String)> {
     let is_earlier_write =
         |index: &usize| job_of(&history[*index]).is_some() && history[*index].start < end;
     let writes = (0..history.len()).filter(is_earlier_write);
-    // An `Add` that was rejected explains the least. If the board confused several IDs, the largest
-    // is one that it changed.
+    let is_rejected = |index: usize| matches!(history[index].outcome, Outcome::Rejected { .. });
+    // A rejected `Add` only matters if there's no other. If the board confused several IDs, the
+    // largest is one that it changed.
     let adds = writes.clone().filter(|index| matches!(history[*index].op, Op::Add(_)));
-    let add = adds.max_by_key(|index| {
-        let call = &history[*index];
-        (!matches!(call.outcome, Outcome::Rejected { .. }), job_of(call))
-    });
+    let add = adds.max_by_key(|index| (!is_rejected(*index), job_of(&history[*index])));
 
     let mut shown: BTreeSet<usize> = calls.into_iter().chain(add).collect();
-    for index in writes.rev() {
+    for index in writes.rev().filter(|index| !is_rejected(*index)) {
         if shown.len() < MAX_ROWS {
             shown.insert(index);
         }
