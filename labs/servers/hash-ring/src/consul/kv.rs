@@ -102,8 +102,8 @@ impl Kv {
         keys
     }
 
-    /// Returns the index of the last change in `range` that we still have a record of. If the range
-    /// has no entries or tombstones, returns an upper bound.
+    /// Returns the index of the last change in `range`, or an upper bound if that change may have
+    /// been a deletion whose tombstone is gone. The result never goes down.
     pub fn changed(&self, range: &KvRange) -> u64 {
         let (modified, deleted) = match range {
             KvRange::Key(key) => (
@@ -115,10 +115,12 @@ impl Kv {
                     .tombstones
                     .range(prefix.clone()..)
                     .take_while(|(key, _)| key.starts_with(prefix.as_str()));
-                (
-                    self.under(prefix).map(|entry| entry.modified).max(),
-                    tombstones.map(|(_, index)| *index).max(),
-                )
+                // A tombstone that we dropped may have been under this prefix.
+                let deleted = tombstones
+                    .map(|(_, index)| *index)
+                    .fold(self.floor, u64::max);
+                let modified = self.under(prefix).map(|entry| entry.modified).max();
+                (modified, Some(deleted))
             }
         };
         modified.max(deleted).unwrap_or(self.floor)

@@ -125,3 +125,21 @@ fn a_full_store_rejects_writes_until_space_is_freed() {
     assert_eq!(put(&mut kv, "k", b"short"), Ok(true));
     assert_eq!(put(&mut kv, "l", b"xy"), Ok(true));
 }
+
+#[test]
+fn a_prefix_keeps_its_index_after_the_tombstone_under_it_is_dropped() {
+    let mut kv = Kv::default();
+    let prefix = KvRange::Prefix("dir/".into());
+    put(&mut kv, 1, "dir/kept", "v", KvWhen::Always);
+    put(&mut kv, 2, "dir/deleted", "v", KvWhen::Always);
+    kv.delete(3, "dir/deleted", None);
+
+    for number in 0..MAX_TOMBSTONES as u64 {
+        let key = format!("other/{number}");
+        put(&mut kv, 4 + 2 * number, &key, "v", KvWhen::Always);
+        kv.delete(5 + 2 * number, &key, None);
+    }
+
+    assert!(!kv.tombstones.contains_key("dir/deleted"));
+    assert_eq!(kv.index(&prefix), 3);
+}
