@@ -23,7 +23,8 @@
 //! | `node.rs` | [`ConsulNode`] |
 //! | `services.rs`, `checks.rs`, `sessions.rs`, `keys.rs` | the node's request handlers |
 //! | `offers.rs` | the list of services |
-//! | `waits.rs` | the blocking queries that the catalog doesn't handle |
+//! | `waits.rs` | the clients' blocking queries |
+//! | `watches.rs` | our own blocking queries in the catalog, one for each service that clients wait on |
 //!
 //! Architecture invariant: nothing here uses a socket. Time and randomness come from `cx`.
 
@@ -44,6 +45,7 @@ mod request;
 mod services;
 mod sessions;
 mod waits;
+mod watches;
 
 pub use answer::{Answer, CheckState, Checked, Instance, Reply, SessionState};
 pub use decode::{MAX_BODY, MAX_NAME, MAX_VALUE, decode, longest_body};

@@ -12,9 +12,11 @@
 //! |---|---|
 //! | `net.rs` | [`run`], which accepts connections and shuts down |
 //! | `net/exchange.rs` | handling one request |
+//! | `net/shared.rs` | one response for all the identical queries that a change wakes |
 //! | `net/unread.rs` | the limit on responses that clients haven't read yet |
 
 mod exchange;
+mod shared;
 mod unread;
 
 use crate::consul::{ConsulConfig, ConsulNode};
@@ -25,6 +27,7 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use node::Addr;
 use node::shell::{Shell, ShellConfig, ShellError, serve_clients};
+use shared::SharedResponses;
 use std::convert::Infallible;
 use std::pin::pin;
 use std::rc::Rc;
@@ -108,6 +111,7 @@ async fn serve(
         config: consul_config,
         body_timeout: config.body_timeout,
         unread: UnreadLimit::new(config.max_unread),
+        shared: SharedResponses::default(),
         incoming: Semaphore::new(config.max_incoming),
         stopping,
     });

@@ -95,6 +95,12 @@ pub struct SessionState {
 pub enum Answer {
     /// Success, with an empty body.
     Done,
+    /// A blocking query is done waiting, and the caller should repeat it without blocking. The node
+    /// doesn't send the data along, or one change would make a copy for every waiting query.
+    WaitEnded {
+        /// False if the query timed out.
+        has_changed: bool,
+    },
     /// A bare `true` or `false`, which says whether a write took effect.
     Yes(bool),
     /// The HTTP methods that a path allows, in response to `OPTIONS`.

@@ -12,6 +12,7 @@ use super::offers::ServiceList;
 use super::refused::Refused;
 use super::request::{Registration, Request, SessionSpec};
 use super::waits::Waits;
+use super::watches::Watches;
 use hash_ring::{Catalog, CatalogConfig, CatalogView, Msg, SessionId};
 use node::{Addr, Answer as InnerAnswer, Ctx, LocalTime, Node, OpId, Role};
 use serde::Serialize;
@@ -71,13 +72,6 @@ pub(super) struct InstanceState {
     pub checks: BTreeSet<String>,
 }
 
-/// A client's query that we've passed to the catalog, and that's waiting there.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) struct CatalogQuery {
-    pub op: OpId,
-    pub request: Request,
-}
-
 /// A node that serves Consul's catalog, key-value store and sessions.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct ConsulNode {
@@ -94,10 +88,7 @@ pub struct ConsulNode {
     pub(super) sessions: BTreeMap<SessionId, (SessionSpec, u64)>,
     pub(super) kv: Kv,
     pub(super) waits: Waits,
-    /// The queries that are waiting in the catalog, by the number of the catalog's operation.
-    pub(super) catalog_queries: BTreeMap<u64, CatalogQuery>,
-    /// Maps a client's operation to its key in `catalog_queries`, for cancellation.
-    query_numbers: BTreeMap<OpId, u64>,
+    pub(super) watches: Watches,
     /// A random number that makes session IDs differ after each restart.
     pub(super) salt: u64,
     last_op_number: u64,
@@ -158,17 +149,27 @@ impl<'t, 'c> Turn<'t, 'c> {
         rest
     }
 
-    /// Runs one of the catalog's handlers, and finishes the queries that it answered.
-    fn run_catalog(&mut self, run: impl FnOnce(&mut Catalog, &mut Ctx<'_, Catalog>)) {
+    /// Runs one of the catalog's handlers, and handles its answers to our watches.
+    pub fn run_catalog(&mut self, run: impl FnOnce(&mut Catalog, &mut Ctx<'_, Catalog>)) {
         for answer in self.with_catalog(run) {
-            self.finish_query(answer);
+            self.watch_answered(answer);
         }
     }
 
-    /// Sends the catalog a request that doesn't block, and returns the reply. Also finishes the
-    /// queries that the request woke.
+    /// Sends the catalog a request that doesn't block, and returns the reply. Also wakes the
+    /// queries that the request has made out of date.
     pub fn call_catalog(&mut self, request: hash_ring::Request) -> Option<hash_ring::Reply> {
-        let op = OpId::inner(self.next_op_number());
+        let op = self.next_catalog_op();
+        self.start_catalog_op(op, request)
+    }
+
+    /// Like [`Turn::call_catalog`], but for a request that may block. If it does, this returns
+    /// `None`, and the reply goes to [`Turn::watch_answered`].
+    pub fn start_catalog_op(
+        &mut self,
+        op: OpId,
+        request: hash_ring::Request,
+    ) -> Option<hash_ring::Reply> {
         let answers = self.with_catalog(|catalog, cx| catalog.on_op(cx, op, request));
 
         let mut reply = None;
@@ -176,37 +177,15 @@ impl<'t, 'c> Turn<'t, 'c> {
             if answer.id == op {
                 reply = Some(answer.ret);
             } else {
-                self.finish_query(answer);
+                self.watch_answered(answer);
             }
         }
         reply
     }
 
-    /// Sends the catalog a `query` that may block. Its reply becomes the response to the client's
-    /// `request`.
-    pub fn query_catalog(&mut self, op: OpId, request: Request, query: hash_ring::Request) {
-        let number = self.next_op_number();
-        self.node
-            .catalog_queries
-            .insert(number, CatalogQuery { op, request });
-        self.node.query_numbers.insert(op, number);
-
-        self.run_catalog(|catalog, cx| catalog.on_op(cx, OpId::inner(number), query));
-    }
-
-    fn next_op_number(&mut self) -> u64 {
+    pub fn next_catalog_op(&mut self) -> OpId {
         self.node.last_op_number += 1;
-        self.node.last_op_number
-    }
-
-    /// Passes the catalog's response on to the client, unless the query was canceled.
-    fn finish_query(&mut self, answer: InnerAnswer<hash_ring::Reply>) {
-        let Some(query) = self.node.catalog_queries.remove(&answer.id.number()) else {
-            return;
-        };
-        self.node.query_numbers.remove(&query.op);
-        let reply = self.instances_reply(&query.request, answer.ret);
-        self.cx.ret(query.op, reply);
+        OpId::inner(self.node.last_op_number)
     }
 
     /// Returns the index that the next change will have.
@@ -221,18 +200,6 @@ impl<'t, 'c> Turn<'t, 'c> {
 
     pub fn ret(&mut self, op: OpId, index: Option<u64>, answer: Result<Answer, Refused>) {
         self.cx.ret(op, Reply { index, answer });
-    }
-
-    /// Fails with status 429 if too many queries are waiting already.
-    pub fn check_waiting_limit(&self) -> Result<(), Refused> {
-        let max_waiting = self.cx.cfg().max_waiting;
-        if self.node.catalog_queries.len() + self.node.waits.len() < max_waiting {
-            return Ok(());
-        }
-        Err(Refused::new(
-            429,
-            format!("{max_waiting} questions wait already; ask again later, or without index"),
-        ))
     }
 
     fn dispatch(&mut self, op: OpId, request: Request) {
@@ -265,7 +232,7 @@ impl<'t, 'c> Turn<'t, 'c> {
             Request::SessionDestroy(id) => self.session_destroy(id),
             Request::KvPut { .. } | Request::KvDelete { .. } => self.kv_write(&request),
             Request::Service { .. } | Request::Health { .. } | Request::HealthChecks { .. } => {
-                return self.query_instances(op, request);
+                return self.query_instances(op, &request);
             }
             // The remaining requests are reads that may block outside the catalog.
             _ => return self.reply_or_wait(op, request),
@@ -299,8 +266,7 @@ impl Node for ConsulNode {
             sessions: BTreeMap::new(),
             kv: Kv::default(),
             waits: Waits::default(),
-            catalog_queries: BTreeMap::new(),
-            query_numbers: BTreeMap::new(),
+            watches: Watches::default(),
             salt: u64::from(cx.choose(u32::MAX)) << 32 | u64::from(cx.choose(u32::MAX)),
             last_op_number: SESSION_WATCH_OP,
             service_list: ServiceList::default(),
@@ -324,7 +290,7 @@ impl Node for ConsulNode {
                     turn.sync_expired_checks();
                 }
             }
-            Timer::Waited(number) => turn.finish_wait(number),
+            Timer::Waited(number) => turn.time_out(number),
         }
     }
 
@@ -334,20 +300,13 @@ impl Node for ConsulNode {
     }
 
     fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
-        if let Some(number) = self.waits.cancel(id) {
-            cx.cancel_timer(Timer::Waited(number));
-        }
-        if let Some(number) = self.query_numbers.remove(&id) {
-            self.catalog_queries.remove(&number);
-            let mut turn = Turn::new(self, cx);
-            turn.run_catalog(|catalog, cx| catalog.on_cancel(cx, OpId::inner(number)));
-        }
+        Turn::new(self, cx).cancel_wait(id);
     }
 
     fn view(&self, now: LocalTime) -> ConsulView {
         ConsulView {
             catalog: self.catalog.view(now),
-            waiting: self.catalog_queries.len() + self.waits.len(),
+            waiting: self.waits.len(),
         }
     }
 }

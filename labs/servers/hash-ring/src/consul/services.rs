@@ -1,13 +1,13 @@
 //! Handles the requests that register, deregister and list the instances of services.
 //!
 //! The node stores each full registration. The lab's catalog gets a summary with the instance's
-//! overall status, and runs the blocking queries for a service's instances.
+//! overall status, and keeps each service's index.
 
 use super::answer::{Answer, Instance, Reply};
 use super::node::{InstanceState, Turn};
 use super::refused::Refused;
 use super::request::{Blocking, CheckSpec, OfAgent, Registration, Request};
-use super::waits::Topic;
+use super::waits::{Topic, Version};
 use hash_ring::{By, Index, Known, Member, Service, Status};
 use node::OpId;
 use std::collections::BTreeMap;
@@ -233,10 +233,9 @@ impl Turn<'_, '_> {
         self.to_instance(&known)
     }
 
-    /// Passes a query for a service's instances to the catalog, where it may block.
-    /// [`Self::instances_reply`] builds the response.
-    pub fn query_instances(&mut self, op: OpId, request: Request) {
-        let (name, passing, blocking) = match &request {
+    /// Replies to a query for a service's instances, or makes it wait if the client is up to date.
+    pub fn query_instances(&mut self, op: OpId, request: &Request) {
+        let (name, passing, blocking) = match request {
             Request::Health {
                 name,
                 passing,
@@ -251,26 +250,36 @@ impl Turn<'_, '_> {
 
         let Blocking { index, wait } = blocking;
         let service = service(name);
-        let index = Index(index);
-        if self.node.catalog.would_hold(&service, index)
-            && let Err(err) = self.check_waiting_limit()
-        {
-            return self.ret(op, None, Err(err));
+        if self.node.catalog.would_hold(&service, Index(index)) {
+            let topic = Topic::Instances(service.clone());
+            self.start_wait(op, topic, Version::Index(index), wait);
+            return self.watch(&service);
         }
 
+        let reply = self.instances_reply(request, service, passing);
+        self.cx.ret(op, reply);
+    }
+
+    /// Returns the catalog's current index and list for `service`, or `None` if the learner's catalog
+    /// doesn't answer with those right away.
+    pub fn read_service(&mut self, service: Service, passing: bool) -> Option<(Index, Vec<Known>)> {
         let query = hash_ring::Request::Health {
             service,
             passing,
-            index,
-            wait: Some(wait),
+            index: Index::NONE,
+            wait: None,
         };
-        self.query_catalog(op, request, query);
+        match self.call_catalog(query)? {
+            hash_ring::Reply::Instances { index, list } => Some((index, list)),
+            _ => None,
+        }
     }
 
-    /// Converts the catalog's `reply` to the response for the client's `request`.
-    pub fn instances_reply(&self, request: &Request, reply: hash_ring::Reply) -> Reply {
-        let hash_ring::Reply::Instances { index, list } = reply else {
-            let answer = Err(Refused::failed("the catalog answered something else"));
+    fn instances_reply(&mut self, request: &Request, service: Service, passing: bool) -> Reply {
+        let Some((index, list)) = self.read_service(service, passing) else {
+            let answer = Err(Refused::failed(
+                "the catalog didn't answer with a list of instances",
+            ));
             return Reply {
                 index: None,
                 answer,

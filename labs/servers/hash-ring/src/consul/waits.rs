@@ -1,7 +1,8 @@
-//! Blocking queries, apart from those for a service's instances, which wait in the catalog.
+//! The clients' blocking queries.
 //!
 //! A query names a [`Topic`] and the [`Version`] of it that the client has seen. It waits until its
-//! timeout, or until a handler changes the topic and calls [`Turn::wake`].
+//! timeout, or until a handler changes the topic and calls [`Turn::wake`]. Either way, its
+//! reply is [`Answer::WaitEnded`].
 
 use super::answer::{Answer, Reply};
 use super::keys;
@@ -10,6 +11,7 @@ use super::node::{Timer, Turn};
 use super::refused::Refused;
 use super::request::Request;
 use super::services::content_hash;
+use hash_ring::Service;
 use node::OpId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,6 +20,8 @@ use std::time::Duration;
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Topic {
     Kv(KvRange),
+    /// The instances of a service. `watches.rs` finds out when they change.
+    Instances(Service),
     /// The list of services.
     Services,
     Sessions,
@@ -31,7 +35,7 @@ pub enum Topic {
 
 /// Identifies one state of a topic.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-enum Version {
+pub enum Version {
     /// A change index. A client that hasn't seen any state sends 0.
     Index(u64),
     /// A content hash. A client that hasn't seen any state sends an empty one.
@@ -53,7 +57,6 @@ impl Version {
 struct Waiting {
     op: OpId,
     topic: Topic,
-    request: Request,
     seen: Version,
 }
 
@@ -69,6 +72,11 @@ pub struct Waits {
 impl Waits {
     pub fn len(&self) -> usize {
         self.by_number.len()
+    }
+
+    /// Returns true if any query is waiting on `topic`.
+    pub fn has_topic(&self, topic: &Topic) -> bool {
+        self.by_topic.contains_key(topic)
     }
 
     fn add(&mut self, waiting: Waiting) -> u64 {
@@ -95,14 +103,6 @@ impl Waits {
         Some(waiting)
     }
 
-    /// Removes a query whose client has disconnected. Returns its number, so that the caller can
-    /// cancel its timer.
-    pub fn cancel(&mut self, op: OpId) -> Option<u64> {
-        let number = *self.by_op.get(&op)?;
-        self.take(number);
-        Some(number)
-    }
-
     /// Returns the numbers of the queries on `topic` that haven't seen its `current` version.
     fn outdated(&self, topic: &Topic, current: &Version) -> Vec<u64> {
         let numbers = self.by_topic.get(topic).into_iter().flatten();
@@ -115,7 +115,8 @@ impl Waits {
     }
 }
 
-/// Returns a query's topic, the version that its client has seen, and its timeout.
+/// Returns a query's topic, the version that its client has seen, and its timeout. The queries for a
+/// service's instances don't come here, because the catalog decides whether they wait.
 fn blocking_parameters(request: &Request) -> Option<(Topic, Version, Duration)> {
     let (topic, blocking) = match request {
         Request::Nodes(blocking) => (Topic::Nodes, blocking),
@@ -153,15 +154,19 @@ impl Turn<'_, '_> {
             return;
         }
 
-        if let Err(err) = self.check_waiting_limit() {
-            return self.ret(op, None, Err(err));
+        self.start_wait(op, topic, seen, wait);
+    }
+
+    /// Makes a query wait until `topic` is newer than `seen`, or rejects it with status 429 if too
+    /// many are waiting already.
+    pub fn start_wait(&mut self, op: OpId, topic: Topic, seen: Version, wait: Duration) {
+        let max_waiting = self.cx.cfg().max_waiting;
+        if self.node.waits.len() >= max_waiting {
+            let text =
+                format!("{max_waiting} questions wait already; ask again later, or without index");
+            return self.ret(op, None, Err(Refused::new(429, text)));
         }
-        let number = self.node.waits.add(Waiting {
-            op,
-            topic,
-            request,
-            seen,
-        });
+        let number = self.node.waits.add(Waiting { op, topic, seen });
 
         let timer = Timer::Waited(number);
         // The jitter spreads out queries that started at the same time.
@@ -173,31 +178,46 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Replies to a waiting query with the current state, after a change or a timeout.
-    pub fn finish_wait(&mut self, number: u64) {
+    /// Replies to the query whose timer has fired.
+    pub fn time_out(&mut self, number: u64) {
         if let Some(waiting) = self.node.waits.take(number) {
-            let reply = self.current_reply(&waiting.topic, &waiting.request);
-            self.cx.ret(waiting.op, reply);
+            let answer = Answer::WaitEnded { has_changed: false };
+            self.ret(waiting.op, None, Ok(answer));
+            self.unwatch_if_unused(&waiting.topic);
+        }
+    }
+
+    /// Forgets a query whose client has disconnected.
+    pub fn cancel_wait(&mut self, op: OpId) {
+        if let Some(&number) = self.node.waits.by_op.get(&op)
+            && let Some(waiting) = self.node.waits.take(number)
+        {
+            self.cx.cancel_timer(Timer::Waited(number));
+            self.unwatch_if_unused(&waiting.topic);
         }
     }
 
     /// Replies to the queries that a change to `topic` has made out of date.
     pub fn wake(&mut self, topic: &Topic) {
         // Finding a prefix's version means scanning its keys, so skip that if nobody is waiting.
-        if !self.node.waits.by_topic.contains_key(topic) {
+        if !self.node.waits.has_topic(topic) {
             return;
         }
 
         let current = self.current_version(topic);
         for number in self.node.waits.outdated(topic, &current) {
             self.cx.cancel_timer(Timer::Waited(number));
-            self.finish_wait(number);
+            if let Some(waiting) = self.node.waits.take(number) {
+                let answer = Answer::WaitEnded { has_changed: true };
+                self.ret(waiting.op, None, Ok(answer));
+            }
         }
     }
 
     fn current_version(&self, topic: &Topic) -> Version {
         Version::Index(match topic {
             Topic::Kv(range) => self.node.kv.changed(range),
+            Topic::Instances(service) => self.node.watches.index(service).0,
             Topic::Services => self.node.services_index,
             Topic::Sessions => self.node.sessions_index,
             Topic::Checks => self.node.checks_index,

@@ -1,16 +1,17 @@
 //! Handles one HTTP request to the registry: reads its body, has the node run it, and builds the
 //! response.
 
+use super::shared::SharedResponses;
 use super::unread::{MAX_UNCOUNTED_BYTES, UnreadLimit};
 use crate::consul::{
-    ConsulConfig, ConsulNode, Encoded, Filter, Refused, Reply, decode, encode, longest_body,
+    Answer, ConsulConfig, ConsulNode, Encoded, Filter, Refused, Reply, decode, encode, longest_body,
 };
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::body::{Body, Incoming};
 use hyper::header::{ACCEPT, CONTENT_TYPE, HeaderName, HeaderValue};
 use hyper::http::request::Parts;
-use hyper::{Method, Request, Response, StatusCode};
+use hyper::{Method, Request, Response, StatusCode, Uri};
 use node::shell::{Asked, Shell};
 use std::borrow::Cow;
 use std::mem::take;
@@ -29,54 +30,48 @@ pub(super) struct Handler {
     pub config: Arc<ConsulConfig>,
     pub body_timeout: Duration,
     pub unread: UnreadLimit,
+    pub shared: SharedResponses,
     /// One permit for each byte of large request bodies that we're willing to read at a time.
     pub incoming: Semaphore,
     /// Becomes true when the server starts to shut down.
     pub stopping: watch::Receiver<bool>,
 }
 
-impl Handler {
-    pub async fn handle(&self, request: Request<Incoming>) -> Response<Full<Bytes>> {
-        let query = request.uri().query().unwrap_or_default();
+/// The parameters that say how to encode a reply.
+#[derive(Default)]
+struct Format {
+    filter: Option<Filter>,
+    pretty: bool,
+}
+
+impl Format {
+    fn parse(uri: &Uri) -> Result<Format, Refused> {
+        let query = uri.query().unwrap_or_default();
         let parameter = |name: &str| {
             form_urlencoded::parse(query.as_bytes())
                 .find_map(|(key, value)| (key == name).then(|| value.into_owned()))
         };
-        let path = request.uri().path().trim_start_matches("/v1/");
-        let filter = parameter("filter");
-        let pretty = parameter("pretty").is_some();
-        let result = match Filter::of(path, filter.as_deref()) {
-            Ok(filter) => self.run_request(request).await.map(|reply| (reply, filter)),
-            Err(err) => Err(err),
-        };
+        let path = uri.path().trim_start_matches("/v1/");
+        Ok(Format {
+            filter: Filter::of(path, parameter("filter").as_deref())?,
+            pretty: parameter("pretty").is_some(),
+        })
+    }
+}
 
-        let identity = &self.config.identity;
-        let encode_error = |err| {
-            let reply = Reply {
-                index: None,
-                answer: Err(err),
-            };
-            encode(identity, &reply, None, false)
-        };
-        let mut encoded = match result {
-            Ok((reply, filter)) => encode(identity, &reply, filter.as_ref(), pretty),
-            Err(err) => encode_error(err),
-        };
-
-        if let Some(body) = self.unread.admit(take(&mut encoded.body)) {
-            return to_response(encoded, body);
-        }
-        let mut overloaded = encode_error(Refused::new(
-            503,
-            "too many large responses are waiting for slow clients: try again later",
-        ));
-        let body = take(&mut overloaded.body).into();
-        to_response(overloaded, body)
+impl Handler {
+    pub async fn handle(&self, request: Request<Incoming>) -> Response<Full<Bytes>> {
+        let result = self.run_request(request).await;
+        result.unwrap_or_else(|err| self.reject(err))
     }
 
     /// Decodes `request` and waits for the node's reply, or for the server to shut down.
-    async fn run_request(&self, request: Request<Incoming>) -> Result<Reply, Refused> {
+    async fn run_request(
+        &self,
+        request: Request<Incoming>,
+    ) -> Result<Response<Full<Bytes>>, Refused> {
         let (head, body) = request.into_parts();
+        let format = Format::parse(&head.uri)?;
         let path = head.uri.path();
         let query = query_string(&head)?;
         let body = match head.method {
@@ -85,21 +80,60 @@ impl Handler {
         };
         let op = decode(head.method.as_str(), path, &query, &body)?;
 
-        let stopped = || Refused::new(503, "this server is stopping");
-        match self.shell.ask(op).map_err(|_| stopped())? {
-            Asked::Answered(reply) => Ok(reply),
-            Asked::Waits(mut answers) => {
-                let mut stopping = self.stopping.clone();
-                tokio::select! {
-                    biased;
-                    answer = answers.next() => match answer {
-                        Ok(Some(reply)) => Ok(reply),
-                        _ => Err(stopped()),
-                    },
-                    _ = stopping.wait_for(|stop| *stop) => Err(stopped()),
-                }
-            }
+        let mut answers = match self.shell.ask(op).map_err(|_| stopped())? {
+            Asked::Answered(reply) => return Ok(self.respond(&reply, &format)),
+            Asked::Waits(answers) => answers,
+        };
+
+        let share = self.shared.join(&head.uri);
+        let mut stopping = self.stopping.clone();
+        let reply = tokio::select! {
+            biased;
+            answer = answers.next() => answer.ok().flatten().ok_or_else(stopped)?,
+            _ = stopping.wait_for(|stop| *stop) => return Err(stopped()),
+        };
+
+        let read_again = || match self.read_now(path, &query) {
+            Ok(reply) => self.respond(&reply, &format),
+            Err(err) => self.reject(err),
+        };
+        Ok(match reply.answer {
+            Ok(Answer::WaitEnded { has_changed: true }) => share.response(read_again),
+            // The others in its group are still waiting for something newer.
+            Ok(Answer::WaitEnded { has_changed: false }) => read_again(),
+            _ => self.respond(&reply, &format),
+        })
+    }
+
+    /// Runs a blocking query for a client that hasn't seen any state, so that it doesn't wait.
+    fn read_now(&self, path: &str, query: &str) -> Result<Reply, Refused> {
+        // If a parameter appears twice, the first one wins.
+        let op = decode("GET", path, &format!("index=0&hash=&{query}"), &[])?;
+        match self.shell.ask(op) {
+            Ok(Asked::Answered(reply)) => Ok(reply),
+            _ => Err(stopped()),
         }
+    }
+
+    fn respond(&self, reply: &Reply, format: &Format) -> Response<Full<Bytes>> {
+        let identity = &self.config.identity;
+        let mut encoded = encode(identity, reply, format.filter.as_ref(), format.pretty);
+        match self.unread.admit(take(&mut encoded.body)) {
+            Some(body) => to_response(encoded, body),
+            // This message is too short to count toward the limit.
+            None => self.reject(Refused::new(
+                503,
+                "too many large responses are waiting for slow clients: try again later",
+            )),
+        }
+    }
+
+    fn reject(&self, err: Refused) -> Response<Full<Bytes>> {
+        let reply = Reply {
+            index: None,
+            answer: Err(err),
+        };
+        self.respond(&reply, &Format::default())
     }
 
     /// Reads a whole request body. One that may be large first waits for its permits, and that wait
@@ -126,6 +160,10 @@ impl Handler {
             Err(_) => Err(Refused::new(408, "the body did not arrive in time")),
         }
     }
+}
+
+fn stopped() -> Refused {
+    Refused::new(503, "this server is stopping")
 }
 
 /// Returns the query string, taking into account the headers that Consul treats as parameters.
