@@ -37,6 +37,10 @@ fn pasted_text_bursts_and_held_arrows_are_not_keys() {
     seat.wait_for("Skip it? [y/N] ");
     seat.send("y\n");
     seat.wait_for(IGNORED);
+    // The learner may have typed it, so the question stays open.
+    seat.wait_for("Skip it? [y/N] ");
+    seat.press(b'\n');
+    seat.wait_for("canceled");
     seat.wait_for("\n");
 
     // Any output would scroll the results away.

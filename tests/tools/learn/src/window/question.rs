@@ -61,7 +61,10 @@ impl<'w> Window<'w> {
     /// Handles a key, or adds it to the answer if a question is open.
     pub(super) fn on_input(&mut self, scope: Scope<'_, 'w>, input: Input) -> Result<(), Error> {
         let Input::Key(key) = input else {
-            self.question = None;
+            // A slow connection can deliver a typed answer in one burst, so we ask again.
+            if let Some(question) = &mut self.question {
+                question.answer.clear();
+            }
             print_wrapped("  ignored pasted text or a burst of keys; press one key at a time\n");
             return Ok(());
         };
