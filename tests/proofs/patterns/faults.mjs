@@ -461,6 +461,7 @@ const listing = buildShortListing();
 assert.match(await right(command).ends(1), RegExp(`cannot use ${name}`, 'i'), 'with a silent server');
 freePorts();
 assert.match(await right(command).ends(1), RegExp(`cannot use ${name}`, 'i'), 'without a server');
+assert.match(await listing().ends(1), /connect/i, 'the listing without a server');
 await fault(right, wrong);
 console.log(`ok      ${name}: reports a missing server, survives its faults, stops cleanly, and shows the bug without ${guard}`);
 process.exit(0);
