@@ -24,6 +24,13 @@ const SECOND_VOTER_ERROR: EtcdError = EtcdError::Unimplemented(
      `etcdctl member promote`",
 );
 
+/// `--peers` takes precedence over the member list, which lets an operator move a stopped cluster.
+const FIXED_ADDRESS_ERROR: EtcdError = EtcdError::Unimplemented(
+    "raft-server does not update an address that other members have in --peers, because they \
+     would keep dialing the old one: restart every member with the new address in --peers, \
+     starting with the one that moves",
+);
+
 /// The subscribers to `Op::Cluster`, through which the network layer learns about the peers and the
 /// leader.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -122,6 +129,7 @@ impl Turn<'_, '_> {
         self.request_change(op, change);
     }
 
+    /// Changes a member's addresses, but only if the others will dial the first of `peer_urls`.
     pub fn update_member(&mut self, op: OpId, id: MemberId, peer_urls: Vec<String>) {
         if !are_valid_peer_urls(&peer_urls) {
             return self.respond(op, Err(EtcdError::BadMemberUrls));
@@ -129,11 +137,40 @@ impl Turn<'_, '_> {
         let Some(addr) = address(id).filter(|addr| self.node.raft.membership().has(*addr)) else {
             return self.respond(op, Err(EtcdError::MemberNotFound));
         };
+        let shares_url = |other: &Member| {
+            other.id != id && other.peer_urls.iter().any(|url| peer_urls.contains(url))
+        };
+        if self.all_members().iter().any(shares_url) {
+            return self.respond(op, Err(EtcdError::PeerUrlExists));
+        }
+        if !self.others_would_dial(addr, &peer_urls[0]) {
+            return self.respond(op, Err(FIXED_ADDRESS_ERROR));
+        }
 
         let mut member = self.member(addr);
         member.peer_urls = peer_urls;
         let about = Some(id);
         self.write(Waiter::Members { op, about }, Command::SetMember(member));
+    }
+
+    /// Returns false if another member has `moved` in its `--peers` at an address other than `url`.
+    /// We only see our own options, so we assume that each of the others still lists the members
+    /// that existed when it first started.
+    fn others_would_dial(&self, moved: Addr, url: &str) -> bool {
+        let servers = self.node.raft.membership().servers();
+        let Some(newest_other) = servers.filter(|addr| *addr != moved).max() else {
+            return true;
+        };
+
+        let cfg = self.cx.cfg();
+        let listed = cfg.first.iter().find(|member| member.id == id_of(moved));
+        // A member always lists itself, which says nothing about the others unless they started
+        // together.
+        let others_list_it = moved != self.cx.me() || cfg.raft.initial.voters.contains(&moved);
+        match listed {
+            Some(member) if others_list_it => member.peer_urls == [url],
+            _ => newest_other < moved,
+        }
     }
 
     /// Finishes a membership change after the leader has replied.

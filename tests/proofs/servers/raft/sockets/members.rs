@@ -193,3 +193,69 @@ fn leadership_moves_where_it_is_told_to() {
         refused(refusal, Code::FailedPrecondition, "bad leader transferee");
     });
 }
+
+fn update(id: u64, peer: u16) -> pb::MemberUpdateRequest {
+    pb::MemberUpdateRequest {
+        id,
+        peer_ur_ls: vec![format!("http://127.0.0.1:{peer}")],
+    }
+}
+
+#[test]
+fn an_update_is_rejected_if_the_others_would_keep_dialing_the_old_address() {
+    local(async {
+        let cluster = members(3, patient).await;
+        settled(&cluster).await;
+        let elsewhere = Sockets::bind().await;
+
+        for member in &cluster {
+            let mut admin = member.cluster().await;
+            let moved = admin.member_update(update(3, elsewhere.peer)).await;
+            refused(moved, Code::Unimplemented, "restart every member");
+            let taken = admin.member_update(update(3, cluster[0].peer)).await;
+            refused(taken, Code::FailedPrecondition, "Peer URLs already exists");
+
+            let unchanged = admin.member_update(update(3, cluster[2].peer)).await;
+            unchanged.expect("the others dial this address");
+        }
+    });
+}
+
+#[test]
+fn the_newest_member_is_reached_at_its_updated_address() {
+    local(async {
+        let cluster = members(3, patient).await;
+        settled(&cluster).await;
+        let wrong = Sockets::bind().await;
+        let right = Sockets::bind().await;
+        let mut admin = cluster[0].cluster().await;
+        let added = admin.member_add(learner(wrong.peer)).await;
+        added.expect("is added");
+
+        let updated = admin.member_update(update(4, right.peer)).await;
+        updated.expect("no other member has it in --peers");
+        let fourth = join(&cluster, right);
+        promoted(&mut admin, 4).await;
+
+        // A member that joins now has member 4 in its `--peers`.
+        let fifth = Sockets::bind().await;
+        let added = admin.member_add(learner(fifth.peer)).await;
+        added.expect("is added");
+        let moved = admin.member_update(update(fourth.id, wrong.peer)).await;
+        refused(moved, Code::Unimplemented, "restart every member");
+    });
+}
+
+#[test]
+fn the_only_member_can_update_its_address() {
+    local(async {
+        let alone = members(1, |_| {}).await;
+        settled(&alone).await;
+        let request = update(1, Sockets::bind().await.peer);
+
+        let mut admin = alone[0].cluster().await;
+        let updated = admin.member_update(request.clone()).await;
+        let members = updated.expect("nobody dials it").into_inner().members;
+        assert_eq!(members[0].peer_ur_ls, request.peer_ur_ls);
+    });
+}
