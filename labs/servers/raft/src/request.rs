@@ -7,6 +7,7 @@ use super::api::{
 };
 use super::error::EtcdError;
 use super::store::Done;
+use std::sync::Arc;
 
 /// A client's request that has a single response.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -216,8 +217,8 @@ pub enum Ret {
     Events {
         /// Its revision is the latest one that the member has applied.
         header: Header,
-        /// The changes.
-        events: Vec<Event>,
+        /// The changes, which other watches may share.
+        events: Arc<[Event]>,
         /// If this is set, the watch is lagging and has ended. Reopen it from this revision.
         resume: Option<Revision>,
     },

@@ -9,6 +9,7 @@ use super::super::request::{Ret, WatchSpec};
 use super::turn::Turn;
 use node::OpId;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// Roughly how many bytes of events a lagging watch gets in one response.
 const MAX_CATCH_UP_BYTES: usize = 1 << 20;
@@ -49,7 +50,8 @@ impl Watchers {
         }
     }
 
-    /// Iterates over the watches that should get `event`.
+    /// Iterates over the watches that should get `event`. Those with the same keys come in the
+    /// order of their IDs.
     fn matching(&self, event: &Event) -> impl Iterator<Item = (OpId, &WatchSpec)> {
         let key = &*event.kv.key;
         let ids = self.by_key.get(key).into_iter().flatten();
@@ -82,7 +84,7 @@ impl Turn<'_, '_> {
             let ret = Ret::Events {
                 header,
                 resume: is_behind.then_some(next),
-                events,
+                events: events.into(),
             };
             if is_behind {
                 return self.cx.ret(id, ret);
@@ -110,22 +112,31 @@ impl Turn<'_, '_> {
         let prev_kv = watchers.open.values().any(|spec| spec.prev_kv);
         let (events, _) = store.events(&KeyRange::all(), from, usize::MAX, prev_kv);
 
-        let mut events_by_watch: BTreeMap<OpId, Vec<Event>> = BTreeMap::new();
+        // One deletion can have any number of events, so watches that get the same ones share them.
+        let mut groups: BTreeMap<_, (BTreeSet<OpId>, Vec<Event>)> = BTreeMap::new();
         for event in &events {
             for (id, spec) in watchers.matching(event) {
-                let mut event = event.clone();
-                event.prev_kv = event.prev_kv.filter(|_| spec.prev_kv);
-                events_by_watch.entry(id).or_default().push(event);
+                let group = (&spec.keys, spec.prev_kv, spec.from.max(from));
+                let (ids, group_events) = groups.entry(group).or_default();
+                ids.insert(id);
+                if ids.first() == Some(&id) {
+                    let mut event = event.clone();
+                    event.prev_kv = event.prev_kv.filter(|_| spec.prev_kv);
+                    group_events.push(event);
+                }
             }
         }
 
-        for (id, events) in events_by_watch {
-            let ret = Ret::Events {
-                header,
-                events,
-                resume: None,
-            };
-            self.cx.ret_more(id, ret);
+        for (ids, events) in groups.into_values() {
+            let events: Arc<[Event]> = events.into();
+            for id in ids {
+                let ret = Ret::Events {
+                    header,
+                    events: Arc::clone(&events),
+                    resume: None,
+                };
+                self.cx.ret_more(id, ret);
+            }
         }
     }
 

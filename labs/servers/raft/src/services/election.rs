@@ -232,7 +232,7 @@ impl Service {
                 Ret::Compacted(..) => return Ok(LATEST),
                 _ => continue,
             };
-            for event in events {
+            for event in events.iter().cloned() {
                 header.revision = event.kv.mod_revision;
                 match &leader {
                     Some(key) if *key != event.kv.key => {}

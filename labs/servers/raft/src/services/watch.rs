@@ -118,10 +118,14 @@ pub async fn serve(
 
     let mut requests_open = true;
     loop {
+        // A watch that starts in the past holds a batch of events from the moment we open it. If
+        // we opened all of a client's watches before sending anything, those batches would add up.
+        let is_opening = |watch: &OpenWatch| watch.start > 0 && !watch.created;
+        let takes_requests = requests_open && !stream.open.values().any(is_opening);
         let result = tokio::select! {
             biased;
             () = client.closed() => return,
-            request = requests.message(), if requests_open => match request {
+            request = requests.message(), if takes_requests => match request {
                 Ok(Some(request)) => stream.handle_request(request).await,
                 // The client has finished sending, but its watches stay open.
                 Ok(None) => {
@@ -256,7 +260,7 @@ impl WatchStream {
                 resume,
             })) => {
                 let next = resume.unwrap_or(header.revision + 1);
-                self.send_events(id, header, events, next).await?;
+                self.send_events(id, header, &events, next).await?;
                 match resume {
                     Some(_) => self.reopen(id).await,
                     None => Ok(()),
@@ -306,7 +310,7 @@ impl WatchStream {
         &mut self,
         id: i64,
         header: Header,
-        events: Vec<Event>,
+        events: &[Event],
         next: Revision,
     ) -> Result<(), StreamClosed> {
         let Some(watch) = self.open.get_mut(&id) else {
@@ -314,15 +318,19 @@ impl WatchStream {
         };
         watch.spec.from = watch.spec.from.max(next);
 
-        let wanted = |event: &Event| {
+        let wanted = |event: &&Event| {
             if event.deleted {
                 !watch.no_delete
             } else {
                 !watch.no_put
             }
         };
-        let events: Vec<mvccpb::Event> =
-            events.into_iter().filter(wanted).map(Into::into).collect();
+        let events: Vec<mvccpb::Event> = events
+            .iter()
+            .filter(wanted)
+            .cloned()
+            .map(Into::into)
+            .collect();
         if events.is_empty() {
             return Ok(());
         }

@@ -4,9 +4,14 @@
 mod bounds;
 mod cluster;
 mod copies;
+#[cfg(target_os = "linux")]
+mod fan_out;
 mod folders;
 mod locks;
 mod members;
+#[cfg(target_os = "linux")]
+#[path = "../../memory.rs"]
+mod memory;
 mod observers;
 mod restore;
 mod stop;
