@@ -80,6 +80,8 @@ impl Readers {
         config: &ReplicaConfig,
     ) {
         let index_interval = config.log.index_interval;
+        // One new batch can wake thousands of consumers, who must not each get a copy of it.
+        let mut shared: BTreeMap<Offset, Batch> = BTreeMap::new();
         for effect in effects {
             match effect {
                 Effect::Ret { id, ret, .. } => {
@@ -91,7 +93,10 @@ impl Readers {
                         && let Some((from, max_bytes)) = request
                     {
                         let wanted = from..*high_watermark;
-                        *batches = read_batches(log, files, index_interval, wanted, max_bytes);
+                        *batches = read_batches(log, files, index_interval, wanted, max_bytes)
+                            .into_iter()
+                            .map(|batch| shared.entry(batch.base_offset()).or_insert(batch).clone())
+                            .collect();
                     }
                 }
                 Effect::Send {

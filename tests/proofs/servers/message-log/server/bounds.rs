@@ -231,3 +231,38 @@ fn a_server_that_runs_out_of_files_names_the_limit() {
     assert!(matches!(lines[..], [first, _] if first.contains("turning away")), "{said}");
     assert!(lines.iter().all(|line| line.contains("ulimit -n")), "{said}");
 }
+
+#[test]
+#[cfg(target_os = "linux")]
+fn the_fetches_that_a_batch_wakes_share_it() {
+    let folder = Folder::new("shared");
+    let (server, port) = limited(256, &folder);
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    runtime.block_on(async {
+        let mut producer = Client::connect(port).await.unwrap();
+        assert_eq!(create(&mut producer, 1, &[]).await, 0);
+        // A fetch waits once for each partition that it names, so this one stands in for 200
+        // consumers, without their 200 responses.
+        let mut request = fetch(0, 0, 60_000);
+        let partition = request.topics[0].partitions[0].clone();
+        let with_limit = |extra| partition.clone().with_partition_max_bytes((1 << 20) + extra);
+        request.topics[0].partitions = (0..200).map(with_limit).collect();
+        let mut body = BytesMut::new();
+        request.encode(&mut body, 10).unwrap();
+
+        // The server only sends the first response once the second request has to wait.
+        let mut consumer = Client::connect(port).await.unwrap();
+        let first = framed(ApiKey::ListGroups as i16, 0, 1, &[]);
+        consumer.write(&[first, framed(ApiKey::Fetch as i16, 10, 2, &body)].concat()).await;
+        assert!(consumer.frame().await.is_some());
+        let before = crate::memory::peak(server.0.id());
+
+        let value = "x".repeat(900_000);
+        assert_eq!(produced(&mut producer, 0, one(&value).bytes()).await, (0, 0));
+        let mut response = consumer.frame().await.unwrap().split_off(4);
+        assert_eq!(values(&FetchResponse::decode(&mut response, 10).unwrap()), [value]);
+
+        let growth = crate::memory::peak(server.0.id()) - before;
+        assert!(growth < 50 << 20, "{} MiB", growth >> 20);
+    });
+}

@@ -8,6 +8,9 @@ mod consumers;
 mod controller;
 mod frames;
 mod groups;
+#[cfg(target_os = "linux")]
+#[path = "../../memory.rs"]
+mod memory;
 mod metadata;
 mod neighbors;
 mod producers;
