@@ -341,6 +341,12 @@ impl Session {
         };
 
         let Progress { mut rows, tag } = match portal.progress.take() {
+            // Sending the tag again would tell the client that the statement ran twice.
+            Some(Progress { rows, tag: Some(_) }) if rows.len() == 0 => {
+                let message = format!("portal \"{name}\" cannot be run");
+                return Err(Report::error(sqlstate::NOT_IN_PREREQUISITE_STATE, message)
+                    .hint("Its statement has already run. Bind it again to repeat it."));
+            }
             Some(progress) => progress,
             None => {
                 let result = self.run(&plan, &portal.parameters).await?;

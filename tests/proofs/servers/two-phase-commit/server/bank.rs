@@ -443,3 +443,24 @@ fn a_portal_does_not_survive_into_the_next_transaction() {
         }
     });
 }
+
+#[test]
+fn a_finished_portal_does_not_report_its_change_again() {
+    paused(async {
+        let mut client = connect(&server()).await;
+        let sql = "update accounts set balance = balance - 10 where id = 'alice'";
+        let mut requests = prepared(sql, vec![], vec![]);
+        let execute = Request::Execute {
+            portal: "",
+            rows: 0,
+        };
+        requests.insert(requests.len() - 2, execute);
+
+        client.send(&requests).await;
+        let responses = client.answers().await;
+        assert!(
+            responses.ends_with("BindComplete | UPDATE 1 | ERROR 55000 | idle"),
+            "{responses}"
+        );
+    });
+}
