@@ -147,11 +147,18 @@ pub fn redirect_arguments(arguments: &[OsString], kind: Kind) -> Option<Vec<OsSt
 pub fn argument_to_quote_probed() -> Option<OsString> {
     let sources = PathBuf::from(std::env::var_os(SOURCES_VAR)?);
     let copy = PathBuf::from(std::env::var_os(Kind::Probed.variable())?);
+    let package = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR")?);
+    let root = std::env::current_dir().ok()?;
 
-    // Cargo named the library's files relative to the directory that it runs the compiler in.
-    let current_dir = std::env::current_dir().unwrap_or_default();
-    let shown = sources.strip_prefix(current_dir).unwrap_or(&sources);
-    Some(remap_argument(&copy, shown))
+    // The library knows its files by the path that its manifest spells out, as in
+    // `tests/graded/rpc/../../../labs/rpc/src`. With any other layout, the error has no quote.
+    let package = package.strip_prefix(&root).ok()?;
+    let back_to_root: PathBuf = package.components().map(|_| "..").collect();
+    let sources = sources.strip_prefix(&root).ok()?;
+    Some(remap_argument(
+        &copy,
+        &package.join(back_to_root).join(sources),
+    ))
 }
 
 fn remap_argument(from: &Path, to: &Path) -> OsString {
