@@ -15,6 +15,7 @@ use tonic::{Code, Streaming};
 const KEYS: usize = 4000;
 const WATCHES: usize = 100;
 /// A copy of the events for each watch would take more than 50 MiB.
+const MAX_GROWTH_BYTES: usize = 25 << 20;
 
 /// A member in a process of its own, with [`KEYS`] keys that start with `k`.
 struct Server {
@@ -140,6 +141,7 @@ fn watches_on_the_same_keys_share_their_events() {
         expect_deletions(&mut responses).await;
 
         let growth = server.peak() - before;
+        assert!(growth < MAX_GROWTH_BYTES, "{} MiB", growth >> 20);
     });
 }
 
@@ -153,5 +155,6 @@ fn watches_that_start_in_the_past_read_it_one_at_a_time() {
         expect_deletions(&mut server.watch(revision).await).await;
 
         let growth = server.peak() - before;
+        assert!(growth < MAX_GROWTH_BYTES, "{} MiB", growth >> 20);
     });
 }
