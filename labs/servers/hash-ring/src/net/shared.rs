@@ -7,7 +7,7 @@ use bytes::Bytes;
 use http_body_util::Full;
 use hyper::{Response, Uri};
 use std::cell::{OnceCell, RefCell};
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// A query's path and parameters, except for its timeout. The parameters include the index, so
@@ -17,7 +17,7 @@ type Slot = Rc<OnceCell<Response<Full<Bytes>>>>;
 
 /// An empty slot for each group of identical queries that are waiting.
 #[derive(Default)]
-pub(super) struct SharedResponses(RefCell<HashMap<Key, Slot>>);
+pub(super) struct SharedResponses(RefCell<BTreeMap<Key, Slot>>);
 
 impl SharedResponses {
     /// Adds a query that has started to wait to its group.
