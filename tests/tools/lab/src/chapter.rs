@@ -296,7 +296,10 @@ mod tests {
     fn our_solution_is_left_to_the_book() {
         let text = "### Task 1.1: add\n{{#solution ../../solutions/a/src/b.rs 1.1}}\n";
         let shown = Chapter(text.into()).task("1.1").unwrap().render(80);
-        assert!(shown.ends_with(&format!(" {SEE_THE_BOOK}\n")), "{shown}");
+        assert!(
+            shown.ends_with(" (See the book for this part.)\n"),
+            "{shown}"
+        );
     }
 
     #[test]
