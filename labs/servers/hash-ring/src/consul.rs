@@ -24,7 +24,7 @@
 //! | `services.rs`, `checks.rs`, `sessions.rs`, `keys.rs` | the node's request handlers |
 //! | `offers.rs` | the list of services |
 //! | `waits.rs` | the clients' blocking queries |
-//! | `watches.rs` | our own blocking queries in the catalog, one for each service that clients wait on |
+//! | `watches.rs` | our blocking queries in the catalog, one per watched service |
 //!
 //! Architecture invariant: nothing here uses a socket. Time and randomness come from `cx`.
 

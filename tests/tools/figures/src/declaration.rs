@@ -17,8 +17,8 @@ pub fn find<'l>(lines: &'l [&'l str], indent: &str, name: &str) -> Result<&'l [&
         .ok_or_else(|| format!("the file doesn't declare `{name}`"))
 }
 
-/// Returns the declaration that starts at `lines[head]`, including the comments and attributes above
-/// it, or `None` if it never ends.
+/// Returns the declaration that starts at `lines[head]`, including the comments and attributes
+/// above it, or `None` if it never ends.
 pub fn around<'l>(lines: &'l [&'l str], head: usize) -> Option<&'l [&'l str]> {
     let indent = indentation(lines[head]);
     let is_end = |line: &str| code_at(line, indent).ends_with([';', ',', '}']);

@@ -238,8 +238,8 @@ fn body<'a>(identity: &'a Identity, answer: &'a Answer, filter: Option<&'a Filte
         }
         Answer::Entries(list) => Json::list(list.iter().map(entry), filter),
         Answer::Keys(keys) => Json::list(keys.iter().map(|key| json!(key)), filter),
-        // `NoNode` really is `null` here. `WaitEnded` is never sent, and `encode` handles the others
-        // itself.
+        // `NoNode` really is `null` here. `WaitEnded` is never sent, and `encode` handles the
+        // others itself.
         Answer::Done
         | Answer::WaitEnded { .. }
         | Answer::Methods(_)

@@ -260,8 +260,8 @@ impl Turn<'_, '_> {
         self.cx.ret(op, reply);
     }
 
-    /// Returns the catalog's current index and list for `service`, or `None` if the learner's catalog
-    /// doesn't answer with those right away.
+    /// Returns the catalog's current index and list for `service`, or `None` if the learner's
+    /// catalog doesn't answer with those right away.
     pub fn read_service(&mut self, service: Service, passing: bool) -> Option<(Index, Vec<Known>)> {
         let query = hash_ring::Request::Health {
             service,

@@ -115,8 +115,8 @@ impl Waits {
     }
 }
 
-/// Returns a query's topic, the version that its client has seen, and its timeout. The queries for a
-/// service's instances don't come here, because the catalog decides whether they wait.
+/// Returns a query's topic, the version that its client has seen, and its timeout. The queries for
+/// a service's instances don't come here, because the catalog decides whether they wait.
 fn blocking_parameters(request: &Request) -> Option<(Topic, Version, Duration)> {
     let (topic, blocking) = match request {
         Request::Nodes(blocking) => (Topic::Nodes, blocking),

@@ -18,8 +18,8 @@ use lab::skeleton::Sources;
 
 const PROBE: &str = "::node::driver::probe();";
 
-/// Returns `sources` with probes, or `None` if the lab has no node whose handlers could run them, or
-/// if a file may not be UTF-8.
+/// Returns `sources` with probes, or `None` if the lab has no node whose handlers could run them,
+/// or if a file may not be UTF-8.
 pub fn with_probes(mut sources: Sources, skeleton: &Skeleton) -> Option<Sources> {
     let has_node = |text: &String| text.contains("Node for ");
     // Such a file has already lost bytes, so `include_bytes!` would get other data from the copy.

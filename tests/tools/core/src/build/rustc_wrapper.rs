@@ -107,8 +107,8 @@ enum Rejection {
     Report,
 }
 
-/// Runs the compiler, prints its output without the probes, and returns its exit code. Returns `None`
-/// and prints nothing if the caller has to compile again without probes.
+/// Runs the compiler, prints its output without the probes, and returns its exit code. Returns
+/// `None` and prints nothing if the caller has to compile again without probes.
 fn compile_probed(
     command: Command,
     limits: &Limits,
