@@ -48,7 +48,7 @@ mod waits;
 mod watches;
 
 pub use answer::{Answer, CheckState, Checked, Instance, Reply, SessionState};
-pub use decode::{MAX_BODY, MAX_NAME, MAX_VALUE, decode, longest_body};
+pub use decode::{MAX_BODY, MAX_NAME, MAX_VALUE, decode, decode_without_waiting, longest_body};
 pub use duration::parse as parse_duration;
 pub use encode::{DATACENTER, Encoded, Identity, encode};
 pub use fields::Fields;

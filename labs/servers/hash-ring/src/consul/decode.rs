@@ -36,12 +36,23 @@ pub fn longest_body(path: &str) -> usize {
 
 /// Decodes a request. `path` and `query` are still percent-encoded.
 pub fn decode(method: &str, path: &str, query: &str, body: &[u8]) -> Result<Request, Refused> {
-    let query = Query::parse(query)?;
+    decode_parsed(method, path, &Query::parse(query)?, body)
+}
+
+/// Decodes a blocking query as if its client hadn't seen any state, so that it won't wait.
+pub fn decode_without_waiting(path: &str, query: &str) -> Result<Request, Refused> {
+    let mut query = Query::parse(query)?;
+    query.remove("index");
+    query.remove("hash");
+    decode_parsed("GET", path, &query, &[])
+}
+
+fn decode_parsed(method: &str, path: &str, query: &Query, body: &[u8]) -> Decoded {
     let rest = path
         .strip_prefix("/v1/")
         .ok_or_else(|| unknown_path(path))?;
     if let Some(key) = rest.strip_prefix("kv/") {
-        return kv(method, decode_name(key)?, &query, body);
+        return kv(method, decode_name(key)?, query, body);
     }
 
     // Only the last part of a path is a name, and it may contain slashes.
@@ -63,11 +74,7 @@ pub fn decode(method: &str, path: &str, query: &str, body: &[u8]) -> Result<Requ
     if !route.required_name.is_empty() && id.is_empty() {
         return Err(Refused::bad(format!("Missing {}", route.required_name)));
     }
-    let args = RouteArgs {
-        id,
-        query: &query,
-        body,
-    };
+    let args = RouteArgs { id, query, body };
     (route.decode)(args)
 }
 

@@ -80,6 +80,11 @@ impl Query {
             .collect()
     }
 
+    /// Removes all the values of the parameter `name`.
+    pub fn remove(&mut self, name: &str) {
+        self.pairs.retain(|(key, _)| key != name);
+    }
+
     /// Returns true if the parameter is present, whatever its value.
     pub fn has(&self, name: &str) -> bool {
         self.text(name).is_some()

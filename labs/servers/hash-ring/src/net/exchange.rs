@@ -4,7 +4,8 @@
 use super::shared::SharedResponses;
 use super::unread::{MAX_UNCOUNTED_BYTES, UnreadLimit};
 use crate::consul::{
-    Answer, ConsulConfig, ConsulNode, Encoded, Filter, Refused, Reply, decode, encode, longest_body,
+    Answer, ConsulConfig, ConsulNode, Encoded, Filter, Refused, Reply, decode,
+    decode_without_waiting, encode, longest_body,
 };
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
@@ -105,10 +106,9 @@ impl Handler {
         })
     }
 
-    /// Runs a blocking query for a client that hasn't seen any state, so that it doesn't wait.
+    /// Returns the current reply to a blocking query, without waiting for a change.
     fn read_now(&self, path: &str, query: &str) -> Result<Reply, Refused> {
-        // If a parameter appears twice, the first one wins.
-        let op = decode("GET", path, &format!("index=0&hash=&{query}"), &[])?;
+        let op = decode_without_waiting(path, query)?;
         match self.shell.ask(op) {
             Ok(Asked::Answered(reply)) => Ok(reply),
             _ => Err(stopped()),

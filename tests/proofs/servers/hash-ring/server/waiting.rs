@@ -76,6 +76,24 @@ fn a_wait_ends_after_its_time_with_the_same_index() {
 }
 
 #[test]
+fn a_query_with_the_most_parameters_allowed_gets_its_response_after_a_wait() {
+    with_server(|address| async move {
+        let mut client = Client::new(&address);
+        register(&mut client, "web-1").await;
+        let first = done(&mut client, "GET", "/v1/health/service/web", "").await;
+        let index = first.index.expect("an index");
+
+        let padding = "&unused".repeat(62);
+        let target = format!("/v1/health/service/web?index={index}&wait=20ms{padding}");
+        let after_wait = done(&mut client, "GET", &target, "").await;
+        assert_eq!(after_wait.body, first.body);
+
+        let too_many = ask(&mut client, "GET", &format!("{target}&unused"), "").await;
+        assert_eq!(too_many.status, 400);
+    });
+}
+
+#[test]
 fn a_key_wakes_those_who_wait_for_it_or_for_its_folder() {
     with_server(|address| async move {
         let mut client = Client::new(&address);
