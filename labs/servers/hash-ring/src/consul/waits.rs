@@ -157,8 +157,9 @@ impl Turn<'_, '_> {
         self.start_wait(op, topic, seen, wait);
     }
 
-    /// Makes a query wait until `topic` is newer than `seen`, or rejects it with status 429 if too
-    /// many are waiting already.
+    /// Makes a query wait until `topic` is newer than `seen` or `wait` has passed, or rejects it
+    /// with status 429 if too many are waiting already. For [`Topic::Instances`], the caller also
+    /// has to call [`Turn::watch`].
     pub fn start_wait(&mut self, op: OpId, topic: Topic, seen: Version, wait: Duration) {
         let max_waiting = self.cx.cfg().max_waiting;
         if self.node.waits.len() >= max_waiting {

@@ -57,8 +57,8 @@ impl Turn<'_, '_> {
             index,
             wait: Some(MAX_WAIT),
         };
-        // A faulty catalog may answer although nothing changed. Asking it again would never end, so
-        // its clients have to wait for their timeouts.
+        // `None` means that the query is waiting. A faulty catalog may answer right away instead.
+        // Asking again would never end, so we leave the service's clients to time out.
         if self.start_catalog_op(op, query).is_none() {
             let watches = &mut self.node.watches;
             watches.by_op.insert(op, service.clone());

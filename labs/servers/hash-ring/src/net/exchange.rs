@@ -100,7 +100,8 @@ impl Handler {
         };
         Ok(match reply.answer {
             Ok(Answer::WaitEnded { has_changed: true }) => share.response(read_again),
-            // The others in its group are still waiting for something newer.
+            // This query timed out. It mustn't share its response, because any identical queries
+            // are still waiting for something newer.
             Ok(Answer::WaitEnded { has_changed: false }) => read_again(),
             _ => self.respond(&reply, &format),
         })

@@ -10,8 +10,8 @@ use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// A query's path and parameters, except for its timeout. The parameters include the index, so
-/// queries with the same key are woken by the same change.
+/// A query's path and parameters, except for its timeout. The parameters include the index, which
+/// never goes down, so queries with the same key are woken by the same change.
 type Key = (String, Vec<(String, String)>);
 type Slot = Rc<OnceCell<Response<Full<Bytes>>>>;
 
@@ -25,9 +25,15 @@ impl SharedResponses {
         let parameters = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes())
             .into_owned()
             .filter(|(name, _)| name != "wait");
-        let key = (uri.path().to_string(), parameters.collect());
+        let key: Key = (uri.path().to_string(), parameters.collect());
 
-        let slot = Rc::clone(self.0.borrow_mut().entry(key.clone()).or_default());
+        // A hash can return to an earlier value, so two queries with the same one may be waiting
+        // for different changes.
+        let slot = if key.1.iter().any(|(name, _)| name == "hash") {
+            Slot::default()
+        } else {
+            Rc::clone(self.0.borrow_mut().entry(key.clone()).or_default())
+        };
         Share {
             groups: self,
             key,
@@ -62,5 +68,32 @@ impl Drop for Share<'_> {
         if is_listed && (is_last || self.slot.get().is_some()) {
             groups.remove(&self.key);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use hyper::StatusCode;
+
+    /// Returns true if the second of two waiting queries for `target` gets the first's response.
+    fn is_shared(target: &'static str) -> bool {
+        let groups = SharedResponses::default();
+        let uri = Uri::from_static(target);
+        let first = groups.join(&uri);
+        let second = groups.join(&uri);
+
+        first.response(|| {
+            let mut response = Response::default();
+            *response.status_mut() = StatusCode::NOT_FOUND;
+            response
+        });
+        second.response(Response::default).status() == StatusCode::NOT_FOUND
+    }
+
+    #[test]
+    fn queries_share_a_response_unless_they_wait_on_a_hash() {
+        assert!(is_shared("/v1/health/service/web?index=7"));
+        assert!(!is_shared("/v1/agent/service/web-1?hash=3f2a"));
     }
 }
