@@ -28,7 +28,11 @@ pub fn around<'l>(lines: &'l [&'l str], head: usize) -> Option<&'l [&'l str]> {
         .rev()
         .take_while(|line| !line.is_empty() && !line.ends_with('{') && !is_end(line))
         .count();
-    let lines_below = lines[head..].iter().position(|line| is_end(line))?;
+    // rustfmt moves a constant's long value to the next line, and indents it.
+    let is_wrapped = lines[head].ends_with('=');
+    let lines_below = lines[head..]
+        .iter()
+        .position(|line| is_end(line) || (is_wrapped && line.ends_with(';')))?;
     Some(&lines[head - lines_above..=head + lines_below])
 }
 
@@ -54,7 +58,7 @@ fn declared_name(code: &str) -> Option<&str> {
 }
 
 /// Drops the attributes from `lines`, shortens each doc comment to its first paragraph, and wraps
-/// all comments to [`MAX_COLUMNS`].
+/// whole-line comments to [`MAX_COLUMNS`].
 pub fn simplify(lines: &[&str]) -> String {
     let is_same_comment =
         |a: &&str, b: &&str| comment_marker(a).is_some() && comment_marker(a) == comment_marker(b);
@@ -80,8 +84,8 @@ fn comment_marker(line: &str) -> Option<&str> {
     first_word.filter(|word| matches!(*word, "///" | "//"))
 }
 
-/// Returns `comment` as one wrapped paragraph, without rustdoc's links and bold type. A doc comment
-/// loses its later paragraphs.
+/// Returns `comment` as one wrapped paragraph, without bold type or the brackets of rustdoc's
+/// links. A doc comment loses its later paragraphs.
 fn wrap_comment(marker: &str, comment: &[&str]) -> String {
     let indent = indentation(comment[0]);
     let lines = comment.iter().take_while(|line| line.trim() != "///");
@@ -95,4 +99,15 @@ fn wrap_comment(marker: &str, comment: &[&str]) -> String {
         }
     }
     rows.join("\n") + "\n"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_constant_with_its_value_on_the_next_line_ends_there() {
+        let lines = ["const A: &str =", "    \"long\";", "", "const B: u8 = 1;"];
+        assert_eq!(find(&lines, "", "A"), Ok(&lines[..2]));
+    }
 }

@@ -1,5 +1,6 @@
-//! Implements `{{#solution ../storage.rs 3.4 Storage::open Cell}}`, which shows whole items of a
-//! reference solution, with their comments.
+//! Implements `{{#solution ../storage.rs 3.4 Storage::open Cell}}`, which shows items of a
+//! reference solution with their bodies and comments. It drops attributes, and all but the first
+//! paragraph of a doc comment.
 //!
 //! A search result mustn't give a solution away, and mdBook indexes everything on a page except
 //! scripts and styles. That's why the code goes into a `<script type="text/plain">`.
