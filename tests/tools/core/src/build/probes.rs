@@ -8,9 +8,10 @@
 //! The learner must never notice. If the compiler reports an error in the copy with probes,
 //! [`super::rustc_wrapper`] compiles their own files instead.
 //!
-//! There are two known limits. A `#[track_caller]` function, or one that a macro generates, records
-//! some other line, so a report can't name it. And if a body starts on the line of its brace, which
-//! rustfmt never leaves, a warning's column in that line is too far to the right.
+//! A report can't name every function. A `const fn` or a nested function doesn't get a probe, and a
+//! `#[track_caller]` function, or one that a macro generates, records some other line. Also, if a
+//! body starts on the line of its brace, which rustfmt never leaves, a warning's column in that
+//! line is too far to the right.
 
 use crate::source::authorship::{OwnFunction, Skeleton};
 use lab::rust_text::next_body;
@@ -22,7 +23,8 @@ const PROBE: &str = "::node::driver::probe();";
 /// or if a file may not be UTF-8.
 pub fn with_probes(mut sources: Sources, skeleton: &Skeleton) -> Option<Sources> {
     let has_node = |text: &String| text.contains("Node for ");
-    // Such a file has already lost bytes, so `include_bytes!` would get other data from the copy.
+    // The sources were read with `from_utf8_lossy`. If that replaced any bytes, `include_bytes!`
+    // would get different data from the copy.
     let is_lossy = |text: &String| text.contains(char::REPLACEMENT_CHARACTER);
     if !skeleton.sources.values().any(has_node) || sources.values().any(is_lossy) {
         return None;
