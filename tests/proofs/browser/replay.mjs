@@ -56,6 +56,9 @@ await check('the page opens with the steps to look at, and each leads to its row
 await check('a step shows its changes, its line and its past, and a key leads to its sender', async () => {
   await rows.filter({ hasText: 'answers Refused' }).last().click();
   await shows('state', 'Cancelling');
+  // "Look at" cites this step for the field that it sets, so that line comes up first.
+  await shows('here', 'self.trips.insert(');
+  await page.locator('.rp-step li', { hasText: 'answers Refused' }).getByRole('button').click();
   await shows('here', 'cx.ret(');
   const past = await page.locator('.rp-past').count();
   must(past > 2 && past < (await rows.count()), `${past} steps before it`);
