@@ -54,7 +54,8 @@ await check('the page opens with the steps to look at, and each leads to its row
   await page.locator(`.rp-row[data-step="${numbers.at(-1)}"][aria-current=true]`).waitFor();
 });
 await check('a step shows its changes, its line and its past, and a key leads to its sender', async () => {
-  await rows.filter({ hasText: 'answers Refused' }).last().click();
+  const row = rows.filter({ hasText: 'answers Refused' }).last();
+  await row.click();
   await shows('state', 'Cancelling');
   // "Look at" cites this step for the field that it sets, so that line comes up first.
   await shows('here', 'self.trips.insert(');
@@ -62,6 +63,8 @@ await check('a step shows its changes, its line and its past, and a key leads to
   await shows('here', 'cx.ret(');
   const past = await page.locator('.rp-past').count();
   must(past > 2 && past < (await rows.count()), `${past} steps before it`);
+  // The arrow keys only work in the list of steps, and the button took the focus from there.
+  await row.click();
   await page.keyboard.press('ArrowLeft');
   await shows('step', /sends Reply.*SoldOut/);
   await accessible(page, THEMES, 'lab-replay');
