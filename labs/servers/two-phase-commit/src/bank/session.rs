@@ -172,10 +172,8 @@ impl Session {
             }
             let mut rows = result.rows.into_iter();
             let count = send_rows(&plan.columns, &[], &mut rows, NO_LIMIT, out).await;
-            out.put(&Reply::CommandComplete(&command_tag(
-                result.tag.as_deref(),
-                count,
-            )));
+            let tag = command_tag(&plan, result.tag.as_deref(), count);
+            out.put(&Reply::CommandComplete(&tag));
             out.flush_if_full().await;
         }
         Ok(())
@@ -341,8 +339,9 @@ impl Session {
         };
 
         let Progress { mut rows, tag } = match portal.progress.take() {
-            // Sending the tag again would tell the client that the statement ran twice.
-            Some(Progress { rows, tag: Some(_) }) if rows.len() == 0 => {
+            // Sending the tag again would tell the client that the statement ran twice. One that
+            // returns rows is different, because a client may keep fetching until it gets none.
+            Some(Progress { tag: Some(_), .. }) if plan.columns.is_empty() => {
                 let message = format!("portal \"{name}\" cannot be run");
                 return Err(Report::error(sqlstate::NOT_IN_PREREQUISITE_STATE, message)
                     .hint("Its statement has already run. Bind it again to repeat it."));
@@ -362,7 +361,8 @@ impl Session {
         if rows.len() > 0 {
             out.put(&Reply::PortalSuspended);
         } else {
-            out.put(&Reply::CommandComplete(&command_tag(tag.as_deref(), count)));
+            let final_tag = command_tag(&plan, tag.as_deref(), count);
+            out.put(&Reply::CommandComplete(&final_tag));
         }
 
         portal.progress = Some(Progress { rows, tag });
@@ -402,9 +402,16 @@ async fn send_rows(
     count
 }
 
-/// Returns `tag`, or for a `select`, a tag with the number of rows sent.
-fn command_tag(tag: Option<&str>, sent: usize) -> String {
-    tag.map_or_else(|| format!("SELECT {sent}"), str::to_string)
+/// Returns the tag that ends a response with `sent` rows. As in PostgreSQL, a statement that
+/// returns rows only counts the ones in this response.
+fn command_tag(plan: &Plan, tag: Option<&str>, sent: usize) -> String {
+    let Some(tag) = tag else {
+        return format!("SELECT {sent}");
+    };
+    match tag.rsplit_once(' ') {
+        Some((command, _count)) if !plan.columns.is_empty() => format!("{command} {sent}"),
+        _ => tag.to_string(),
+    }
 }
 
 fn describe<'p>(plan: Option<&'p Plan>, formats: &[Format]) -> Reply<'p> {

@@ -464,3 +464,24 @@ fn a_finished_portal_does_not_report_its_change_again() {
         );
     });
 }
+
+#[test]
+fn a_finished_portal_that_returns_rows_reports_that_it_has_no_more() {
+    paused(async {
+        let mut client = connect(&server()).await;
+        let sql = "update accounts set balance = balance - 10 where id = 'alice' returning id";
+        let mut requests = prepared(sql, vec![], vec![]);
+        let execute = Request::Execute {
+            portal: "",
+            rows: 0,
+        };
+        requests.insert(requests.len() - 2, execute);
+
+        client.send(&requests).await;
+        let responses = client.answers().await;
+        assert!(
+            responses.ends_with("(alice) | UPDATE 1 | UPDATE 0 | CloseComplete | idle"),
+            "{responses}"
+        );
+    });
+}
