@@ -84,6 +84,8 @@ struct WatchStream {
     shell: Shell<EtcdNode>,
     open: BTreeMap<i64, OpenWatch>,
     next_id: i64,
+    /// A request that has to wait until we've confirmed the previous watch on the past.
+    postponed: Option<pb::WatchCreateRequest>,
     responses: Sender,
 }
 
@@ -110,6 +112,7 @@ pub async fn serve(
         shell,
         open: BTreeMap::new(),
         next_id: 0,
+        postponed: None,
         responses,
     };
     let mut progress = tokio::time::interval(PROGRESS_INTERVAL);
@@ -118,10 +121,8 @@ pub async fn serve(
 
     let mut requests_open = true;
     loop {
-        // A watch that starts in the past holds a batch of events from the moment we open it. If
-        // we opened all of a client's watches before sending anything, those batches would add up.
-        let is_opening = |watch: &OpenWatch| watch.start > 0 && !watch.created;
-        let takes_requests = requests_open && !stream.open.values().any(is_opening);
+        // Requests have to be handled in order, so none can overtake a postponed one.
+        let takes_requests = requests_open && stream.postponed.is_none();
         let result = tokio::select! {
             biased;
             () = client.closed() => return,
@@ -137,7 +138,7 @@ pub async fn serve(
             (id, answer) = stream.next() => stream.handle_answer(id, answer).await,
             _ = progress.tick() => stream.send_progress(Progress::Periodic).await,
         };
-        if result.is_err() {
+        if result.is_err() || stream.create_postponed().await.is_err() {
             return;
         }
     }
@@ -169,7 +170,23 @@ impl WatchStream {
         }
     }
 
+    async fn create_postponed(&mut self) -> Result<(), StreamClosed> {
+        match self.postponed.take() {
+            Some(create) => self.create(create).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Opens a watch, or rejects or postpones the request.
     async fn create(&mut self, create: pb::WatchCreateRequest) -> Result<(), StreamClosed> {
+        // A watch that starts in the past holds a batch of events from the moment we open it. If
+        // we opened all of a client's watches before sending anything, those batches would add up.
+        let is_opening = |watch: &OpenWatch| watch.start > 0 && !watch.created;
+        if create.start_revision > 0 && self.open.values().any(is_opening) {
+            self.postponed = Some(create);
+            return Ok(());
+        }
+
         let has_filter =
             |kind: pb::watch_create_request::FilterType| create.filters.contains(&i32::from(kind));
         let spec = WatchSpec::from(&create);

@@ -1,4 +1,4 @@
-//! A member's memory when many watches on one stream get the same large change.
+//! Several watches on one stream that get large changes.
 
 use crate::cluster::{folder, local, put};
 use crate::memory;
@@ -156,5 +156,43 @@ fn watches_that_start_in_the_past_read_it_one_at_a_time() {
 
         let growth = server.peak() - before;
         assert!(growth < MAX_GROWTH_BYTES, "{} MiB", growth >> 20);
+    });
+}
+
+#[test]
+fn a_watch_with_a_long_history_can_be_canceled_while_another_one_opens() {
+    const PUTS: usize = 30;
+
+    local(async {
+        let server = Server::start().await;
+        let mut kv = KvClient::new(server.channel.clone());
+        for _ in 0..PUTS {
+            // Each of these fills a response, and together they don't fit into the buffers.
+            let request = put("large", vec![0; 1 << 20]);
+            kv.put(request).await.expect("is served");
+        }
+
+        let create = RequestUnion::CreateRequest(pb::WatchCreateRequest {
+            key: b"large".to_vec(),
+            start_revision: 1,
+            ..pb::WatchCreateRequest::default()
+        });
+        let cancel = RequestUnion::CancelRequest(pb::WatchCancelRequest { watch_id: 0 });
+        let requests = [create.clone(), create, cancel].map(|request| pb::WatchRequest {
+            request_union: Some(request),
+        });
+        let mut client = WatchClient::new(server.channel.clone());
+        let responses = client.watch(tokio_stream::iter(requests)).await;
+        let mut responses = responses.expect("opens").into_inner();
+
+        let mut events = 0;
+        loop {
+            let response = next(&mut responses).await;
+            if response.canceled {
+                break;
+            }
+            events += response.events.len();
+        }
+        assert!(events < PUTS, "the whole history came before the cancel");
     });
 }
