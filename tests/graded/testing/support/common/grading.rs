@@ -118,8 +118,8 @@ pub fn tally(suite: Suite, board: usize, enough: u64) -> Result<Tally, String> {
     Ok(tally)
 }
 
-/// Passes if the suite catches this board, which is numbered from 1. A failure has no replay,
-/// because a run of a broken board would show its mistake.
+/// Passes if the suite catches this board, which is numbered from 1. A board that isn't caught has
+/// no replay, because its runs would show its mistake.
 #[track_caller]
 pub fn catches(test: &mut Test, suite: Suite, duty: Duty, board: usize) {
     let verdict = judge_catch(suite, duty, board);
@@ -161,7 +161,9 @@ pub fn describe_catch(check: Check, board: usize, tally: &Tally) -> String {
 /// knows their seeds.
 #[track_caller]
 fn accepts_secret_runs(test: &mut Test, suite: Suite) {
-    if Key::from_env().is_some() {
+    // A learner doesn't have the key, but their feedback has a command that replays such a seed.
+    let replayed_seed = std::env::var("LAB_SEED").ok().and_then(|seed| seed.parse::<u64>().ok());
+    if Key::from_env().is_some() || replayed_seed.is_some_and(|seed| seed >= RUNS) {
         accepts_correct_boards(test, suite);
     }
 }
