@@ -113,7 +113,7 @@ impl Catches {
 
         // The screen only explains one failure, which doesn't say why all the others failed too.
         if let Some(reason) = result.tests.iter().find_map(reason_for_not_counting) {
-            let line = format!("  Your catches don't count while {reason}.\n");
+            let line = format!("  Some tests don't count while {reason}.\n");
             layout.add_prose(Part::CatchNotes, &line);
         }
 
@@ -255,7 +255,7 @@ mod tests {
         let tests = vec![board_1(Verdict::Failed, message)];
         assert_eq!(
             screen_of(&mut Catches::default(), tests),
-            "  Your catches don't count while your checker raises false alarms.\n"
+            "  Some tests don't count while your checker raises false alarms.\n"
         );
     }
 
