@@ -156,13 +156,13 @@ impl<'w> Window<'w> {
         };
 
         let failures = failures_dir(self.workbook, &self.lab.name)?;
-        Ok(
-            if step.fingerprints.contains(&fingerprint(test, &failures)?) {
-                format!("  In the obvious version, {reason}\n")
-            } else {
-                String::new()
-            },
-        )
+        // If the trace can't be read, the failure's report already says so.
+        let is_obvious =
+            fingerprint(test, &failures).is_ok_and(|found| step.fingerprints.contains(&found));
+        if !is_obvious {
+            return Ok(String::new());
+        }
+        Ok(format!("  In the obvious version, {reason}\n"))
     }
 
     /// Returns the page of the interactive diagram that runs the learner's code for this step.
