@@ -128,7 +128,7 @@ pub fn catches(test: &mut Test, suite: Suite, duty: Duty, board: usize) {
     let Ok(tally) = verdict else { return };
 
     // `cargo lab replay` asks for details, and shows the run in which a test fails.
-    if std::env::var_os("LAB_DETAILED").is_some() {
+    if std::env::var_os("LAB_DETAILED").is_some() && !is_replaying_secret_run() {
         test.remark(format!("{}\n{}", reveal::lesson(board), reveal::code(board)));
         let (run, _) = tally.catches[0];
         let checker = reveal::WrongResponse::default();
@@ -161,11 +161,15 @@ pub fn describe_catch(check: Check, board: usize, tally: &Tally) -> String {
 /// knows their seeds.
 #[track_caller]
 fn accepts_secret_runs(test: &mut Test, suite: Suite) {
-    // A learner doesn't have the key, but their feedback has a command that replays such a seed.
-    let replayed_seed = std::env::var("LAB_SEED").ok().and_then(|seed| seed.parse::<u64>().ok());
-    if Key::from_env().is_some() || replayed_seed.is_some_and(|seed| seed >= RUNS) {
+    if Key::from_env().is_some() || is_replaying_secret_run() {
         accepts_correct_boards(test, suite);
     }
+}
+
+/// A learner doesn't have the key, but their feedback has a command that replays one of its seeds.
+/// The public seeds are all below [`RUNS`].
+fn is_replaying_secret_run() -> bool {
+    std::env::var("LAB_SEED").is_ok_and(|seed| seed.parse().is_ok_and(|seed: u64| seed >= RUNS))
 }
 
 /// Describes the margin by which a board was caught.
