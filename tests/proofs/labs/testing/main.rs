@@ -8,6 +8,7 @@ mod gate;
 mod model;
 mod pages;
 mod reveal;
+mod secret_replay;
 // The skeleton's suite for stage 3. Its `crate::` paths lead to the reference, through the import
 // below.
 #[allow(unused_variables)]
