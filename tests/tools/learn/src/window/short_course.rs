@@ -156,13 +156,15 @@ impl<'w> Window<'w> {
         };
 
         let failures = failures_dir(self.workbook, &self.lab.name)?;
-        // If the trace can't be read, the failure's report already says so.
-        let is_obvious =
-            fingerprint(test, &failures).is_ok_and(|found| step.fingerprints.contains(&found));
-        if !is_obvious {
-            return Ok(String::new());
+        match fingerprint(test, &failures) {
+            Ok(found) if step.fingerprints.contains(&found) => {
+                return Ok(format!("  In the obvious version, {reason}\n"));
+            }
+            Ok(_) => {}
+            // This explanation is optional, so an unreadable trace mustn't close the window.
+            Err(error) => notes::say(&format!("can't read this failure's trace: {error}")),
         }
-        Ok(format!("  In the obvious version, {reason}\n"))
+        Ok(String::new())
     }
 
     /// Returns the page of the interactive diagram that runs the learner's code for this step.
