@@ -2,7 +2,8 @@
 //! function, a constant or a type's member.
 //!
 //! We don't really parse the source, so it has to be formatted with rustfmt. A declaration ends at
-//! the first line with its own indentation that ends in `;`, `,` or `}`.
+//! the first line with its own indentation that ends in `;`, `,` or `}`. If its own first line ends
+//! in `=`, a `;` at the end of a more deeply indented line ends it too.
 
 /// The width of a code block on a desktop screen.
 pub const MAX_COLUMNS: usize = 80;

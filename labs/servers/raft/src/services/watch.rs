@@ -84,7 +84,7 @@ struct WatchStream {
     shell: Shell<EtcdNode>,
     open: BTreeMap<i64, OpenWatch>,
     next_id: i64,
-    /// A request that has to wait until we've confirmed the previous watch on the past.
+    /// A request that has to wait until we've confirmed the previous watch with a start revision.
     postponed: Option<pb::WatchCreateRequest>,
     responses: Sender,
 }

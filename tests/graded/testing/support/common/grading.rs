@@ -157,8 +157,8 @@ pub fn describe_catch(check: Check, board: usize, tally: &Tally) -> String {
     lines.join("\n")
 }
 
-/// With a seed key, repeats the runs that the key adds to the false-alarm test. Only the simulator
-/// knows their seeds.
+/// With a seed key, or when replaying one of its seeds, repeats the runs that the key adds to the
+/// false-alarm test. Only the simulator knows their seeds.
 #[track_caller]
 fn accepts_secret_runs(test: &mut Test, suite: Suite) {
     if Key::from_env().is_some() || is_replaying_secret_run() {
