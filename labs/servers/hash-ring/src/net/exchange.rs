@@ -4,7 +4,7 @@
 use super::shared::SharedResponses;
 use super::unread::{MAX_UNCOUNTED_BYTES, UnreadLimit};
 use crate::consul::{
-    Answer, ConsulConfig, ConsulNode, Encoded, Filter, Refused, Reply, decode,
+    self, Answer, ConsulConfig, ConsulNode, Encoded, Filter, Refused, Reply, decode,
     decode_without_waiting, encode, longest_body,
 };
 use bytes::Bytes;
@@ -14,7 +14,6 @@ use hyper::header::{ACCEPT, CONTENT_TYPE, HeaderName, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Request, Response, StatusCode, Uri};
 use node::shell::{Asked, Shell};
-use std::borrow::Cow;
 use std::mem::take;
 use std::sync::Arc;
 use std::time::Duration;
@@ -74,12 +73,18 @@ impl Handler {
         let (head, body) = request.into_parts();
         let format = Format::parse(&head.uri)?;
         let path = head.uri.path();
-        let query = query_string(&head)?;
+        let query = head.uri.query().unwrap_or_default();
+        reject_enterprise_headers(&head)?;
         let body = match head.method {
             Method::GET | Method::HEAD | Method::DELETE => Bytes::new(),
             _ => self.read_body(path, body).await?,
         };
-        let op = decode(head.method.as_str(), path, &query, &body)?;
+
+        let mut op = decode(head.method.as_str(), path, query, &body)?;
+        if let consul::Request::AgentHealth { text, .. } = &mut op {
+            // The header overrides the `format` parameter.
+            *text |= accepts_plain_text(&head);
+        }
 
         let mut answers = match self.shell.ask(op).map_err(|_| stopped())? {
             Asked::Answered(reply) => return Ok(self.respond(&reply, &format)),
@@ -94,7 +99,7 @@ impl Handler {
             _ = stopping.wait_for(|stop| *stop) => return Err(stopped()),
         };
 
-        let read_again = || match self.read_now(path, &query) {
+        let read_again = || match self.read_now(path, query) {
             Ok(reply) => self.respond(&reply, &format),
             Err(err) => self.reject(err),
         };
@@ -167,8 +172,7 @@ fn stopped() -> Refused {
     Refused::new(503, "this server is stopping")
 }
 
-/// Returns the query string, taking into account the headers that Consul treats as parameters.
-fn query_string(head: &Parts) -> Result<Cow<'_, str>, Refused> {
+fn reject_enterprise_headers(head: &Parts) -> Result<(), Refused> {
     for (name, feature) in [
         ("X-Consul-Namespace", "Namespaces"),
         ("X-Consul-Partition", "Partitions"),
@@ -183,16 +187,13 @@ fn query_string(head: &Parts) -> Result<Cow<'_, str>, Refused> {
             )));
         }
     }
+    Ok(())
+}
 
-    let query = head.uri.query().unwrap_or_default();
+/// Returns true if plain text is the first type in the `Accept` header.
+fn accepts_plain_text(head: &Parts) -> bool {
     let accepted = head.headers.get(ACCEPT).map(HeaderValue::as_bytes);
-    let wants_text = accepted.is_some_and(|types| types.starts_with(b"text/plain"));
-    // If a parameter appears twice, the first one wins.
-    Ok(if wants_text {
-        format!("format=text&{query}").into()
-    } else {
-        query.into()
-    })
+    accepted.is_some_and(|types| types.starts_with(b"text/plain"))
 }
 
 fn to_response(encoded: Encoded, body: Bytes) -> Response<Full<Bytes>> {

@@ -128,3 +128,18 @@ fn what_consul_takes_from_the_head_is_served_or_refused() {
         }
     });
 }
+
+#[test]
+fn the_accept_header_does_not_count_as_a_parameter() {
+    with_server(|address| async move {
+        register(&mut Client::new(&address), "web-1").await;
+        let query = "a=b&".repeat(64);
+        let request = format!(
+            "GET /v1/agent/health/service/id/web-1?{query} HTTP/1.1\r\n\
+             Connection: close\r\nAccept: text/plain\r\n\r\n"
+        );
+
+        let response = raw(&address, request.as_bytes()).await;
+        assert!(response.ends_with("\r\n\r\npassing"), "{response}");
+    });
+}
