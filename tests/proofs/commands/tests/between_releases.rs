@@ -127,6 +127,8 @@ fn a_clone_is_compared_with_its_upstream_commit() {
 #[test]
 fn a_release_without_a_list_is_recognised_in_a_clone_and_in_a_download() {
     let main = main_branch("between_listless_main");
+    main.write("tests/releases.txt", "# None yet.\n");
+    main.commit("List the releases");
     let clone = clone_of(&main, "between_listless_clone");
     let download = clone_of(&main, "between_listless_download");
     fs::remove_dir_all(download.path(".git")).unwrap();
@@ -154,6 +156,26 @@ fn a_release_without_a_list_is_recognised_in_a_clone_and_in_a_download() {
         assert!(!old.path(ADDED_BY_US).exists());
         assert_eq!(old.read("tests/graded/toy/notes.txt"), "Mine.\n");
     }
+}
+
+#[test]
+fn a_later_download_is_not_mistaken_for_the_release_without_a_list() {
+    let main = main_branch("between_later_main");
+    main.write("tests/releases.txt", "# None yet.\n");
+    main.commit("List the releases");
+    let commit = git(&main, &["rev-parse", "HEAD"]);
+
+    main.write("tests/releases.txt", &format!("{commit} 0.1.0\n"));
+    main.edit("Cargo.toml", "version = \"0.1.0\"", "version = \"0.2.0\"");
+    change_again(&main);
+    let download = clone_of(&main, "between_later_download");
+    fs::remove_dir_all(download.path(".git")).unwrap();
+
+    append(&main, CHANGED_BY_US, "// Ours once more.");
+    main.lab("check release --write").ends_with(0);
+    let output = main.lab("update ../between_later_download");
+    output.ends_with(0).has("you may have changed");
+    assert!(!output.out.contains(": you had changed"), "{}", output.out);
 }
 
 #[test]

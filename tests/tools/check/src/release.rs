@@ -12,13 +12,11 @@ use crate::output::report;
 use lab::error::Error;
 use lab::style;
 use lab_core::report::grade;
+use lab_core::workbook::checksums::RELEASES;
 use lab_core::workbook::checksums::earlier::{self, Earlier};
 use lab_core::workbook::checksums::version::Version;
 use lab_core::workbook::{Workbook, checksums, durable, git};
 use std::path::Path;
-
-/// The only record of the released commits. Each line looks like `40ba3967 0.1.0`.
-const RELEASES: &str = "tests/releases.txt";
 
 struct Release {
     commit: String,

@@ -11,7 +11,7 @@ use lab::error::Error;
 use lab::file_list::Hashes;
 use lab_core::workbook::checksums::baseline::{Baseline, Source};
 use lab_core::workbook::checksums::earlier::Earlier;
-use lab_core::workbook::checksums::{self, LAST_RELEASE, LIST, hash_of, is_hash_of};
+use lab_core::workbook::checksums::{self, LAST_RELEASE, LIST, RELEASES, hash_of, is_hash_of};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -41,12 +41,8 @@ impl Originals {
         };
         let earlier = Earlier::from_release(&release.files)?;
 
-        // A release that shipped without a list can be recognized by the older list that it
-        // contains. `earlier` has everything that's missing from that one.
-        let older_list = checksums::read_or_empty(&root.join(LAST_RELEASE))?;
-        if baseline.source == Source::Unknown
-            && earlier.contains(LAST_RELEASE, &hash_of(older_list.as_bytes()))
-        {
+        // For such a release, `earlier` has everything that's missing from `last_release`.
+        if baseline.source == Source::Unknown && is_release_without_list(root, &earlier)? {
             baseline = Baseline {
                 source: Source::List,
                 hashes: last_release.clone(),
@@ -132,4 +128,15 @@ impl Originals {
             Step::keep().with_note("yours; it isn't part of the release")
         }
     }
+}
+
+/// Returns true if the workbook at `root` is one of the releases that shipped without a list of
+/// their own, and only contain the previous release's.
+fn is_release_without_list(root: &Path, earlier: &Earlier) -> Result<bool, Error> {
+    let was_released = |path| -> Result<bool, Error> {
+        let text = checksums::read_or_empty(&root.join(path))?;
+        Ok(earlier.contains(path, &hash_of(text.as_bytes())))
+    };
+    // The commits after such a release contain the same list, but have one more line in `RELEASES`.
+    Ok(was_released(LAST_RELEASE)? && was_released(RELEASES)?)
 }

@@ -4,12 +4,12 @@
 //! `tests/release.sha256`. The second starts the next version and renames that list, because any
 //! later change would make it stale.
 
-use super::{RELEASES, check_earlier_releases, read_releases};
+use super::{check_earlier_releases, read_releases};
 use lab::command_line::CommandLine;
 use lab::error::Error;
 use lab::{archive, file_list, style};
 use lab_core::workbook::checksums::version::Version;
-use lab_core::workbook::checksums::{self, LAST_RELEASE, LIST};
+use lab_core::workbook::checksums::{self, LAST_RELEASE, LIST, RELEASES};
 use lab_core::workbook::generated::{self, lock_file};
 use lab_core::workbook::{Workbook, durable, git};
 use std::path::Path;

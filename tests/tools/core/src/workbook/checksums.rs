@@ -43,6 +43,9 @@ const CARGO_CONFIG_FILES: [&str; 4] = [
 /// The previous release's list. If a file differs from it, we may have changed the file ourselves.
 pub const LAST_RELEASE: &str = "tests/last-release.sha256";
 
+/// The only record of the released commits. Each line looks like `40ba3967 0.1.0`.
+pub const RELEASES: &str = "tests/releases.txt";
+
 /// Releases up to 0.2.0 include this file, but don't list it.
 const UNLISTED_LEGACY_FILE: &str = "tests/proofs/labs/recorded.toml";
 
