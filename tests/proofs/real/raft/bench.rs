@@ -143,9 +143,13 @@ fn cpu(cluster: &Cluster) -> Result<f64, Outcome> {
 }
 
 fn measure(cluster: &Cluster, line: &Line, time: Duration) -> Result<Measurement, Outcome> {
+    // A follower has to pass each request on to the leader. If the first client always used member
+    // 0, the result for a single client would depend on who won the election.
+    let follower = (cluster.leader()? + 1) % cluster.members.len();
+
     let before = cpu(cluster)?;
     let started = Instant::now();
-    let mut times = block_on(load(cluster, line, time))?;
+    let mut times = block_on(load(cluster, follower, line, time))?;
     let wall = started.elapsed().as_secs_f64();
     let used = cpu(cluster)? - before;
     ensure(times.len() > 10 && used > 0.0, || {
@@ -161,13 +165,19 @@ fn measure(cluster: &Cluster, line: &Line, time: Duration) -> Result<Measurement
     })
 }
 
-/// The clients; answers how long each operation took, in milliseconds.
-async fn load(cluster: &Cluster, line: &Line, time: Duration) -> Result<Vec<f64>, Outcome> {
+/// Runs the clients, and returns how long each operation took, in milliseconds. The clients are
+/// spread over the members, starting with `first_member`.
+async fn load(
+    cluster: &Cluster,
+    first_member: usize,
+    line: &Line,
+    time: Duration,
+) -> Result<Vec<f64>, Outcome> {
     let stop = Rc::new(Cell::new(false));
     let times = Rc::new(RefCell::new(Vec::new()));
     let mut tasks = tokio::task::JoinSet::new();
     for number in 0..line.clients {
-        let port = cluster.members[number % cluster.members.len()].client;
+        let port = cluster.members[(first_member + number) % cluster.members.len()].client;
         let mut client = Client::connect(port).await?;
         let (stop, times, put) = (Rc::clone(&stop), Rc::clone(&times), line.put);
         tasks.spawn_local(async move {
