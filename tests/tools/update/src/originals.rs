@@ -41,7 +41,8 @@ impl Originals {
         };
         let earlier = Earlier::from_release(&release.files)?;
 
-        // For such a release, `earlier` has everything that's missing from `last_release`.
+        // If a release shipped without a list, `earlier` has everything that's missing from
+        // `last_release`.
         if baseline.source == Source::Unknown && is_release_without_list(root, &earlier)? {
             baseline = Baseline {
                 source: Source::List,
@@ -137,6 +138,7 @@ fn is_release_without_list(root: &Path, earlier: &Earlier) -> Result<bool, Error
         let text = checksums::read_or_empty(&root.join(path))?;
         Ok(earlier.contains(path, &hash_of(text.as_bytes())))
     };
-    // The commits after such a release contain the same list, but have one more line in `RELEASES`.
+    // Later commits have the same `LAST_RELEASE`. We can only tell them from the release once they
+    // list it in `RELEASES`.
     Ok(was_released(LAST_RELEASE)? && was_released(RELEASES)?)
 }

@@ -82,7 +82,7 @@ impl Handler {
 
         let mut op = decode(head.method.as_str(), path, query, &body)?;
         if let consul::Request::AgentHealth { text, .. } = &mut op {
-            // The header overrides the `format` parameter.
+            // `Accept: text/plain` selects plain text, whatever the `format` parameter says.
             *text |= accepts_plain_text(&head);
         }
 
