@@ -195,3 +195,69 @@ fn points_once_earned_stay_and_the_list_says_what_is_red_now() {
     let said = copy.lab("list");
     assert!(!said.out.contains("failing"), "{}", said.out);
 }
+
+const LIB: &str = "labs/toy/src/lib.rs";
+const SUM: &str = "numbers.iter().fold(0, |total, number| add(total, *number))";
+
+/// Saves our solution with one mistake, and tests the first stage.
+fn test_with_mistake(copy: &Copy, right: &str, wrong: &str) {
+    copy.write(LIB, &copy.read("solutions/toy/src/lib.rs"));
+    copy.edit(LIB, right, wrong);
+    copy.lab("test toy 1").ends_with(1);
+}
+
+fn test_solution(copy: &Copy) {
+    copy.write(LIB, &copy.read("solutions/toy/src/lib.rs"));
+    copy.lab("test toy 1").ends_with(0);
+}
+
+#[test]
+fn two_wrong_versions_do_not_add_up_to_a_finished_stage() {
+    let copy = Copy::of_the_workbook("two_wrong");
+    test_with_mistake(&copy, SUM, "numbers.iter().sum::<u64>().max(1)");
+    copy.lab("list").has("0 of 3 stages done · 7/45 points");
+
+    let wrong_for_two = "if (left, right) == (2, 2) { 5 } else { left + right }";
+    test_with_mistake(&copy, "left + right", wrong_for_two);
+    copy.lab("test toy 1 a_sum_of_nothing_is_zero").ends_with(0);
+    copy.lab("list").has("0 of 3 stages done · 7/45 points");
+
+    test_solution(&copy);
+    copy.lab("list").has("1 of 3 stages done · 10/45 points");
+}
+
+#[test]
+fn a_stage_reopens_if_it_fails_its_first_run_with_a_new_release() {
+    let copy = Copy::of_the_workbook("reopened");
+    test_solution(&copy);
+    copy.edit("Cargo.toml", "version = \"0.1.0\"", "version = \"0.2.0\"");
+
+    // Starting over isn't a bug.
+    copy.lab("reset toy 1").ends_with(0);
+    copy.lab("test toy 1").ends_with(1);
+    copy.lab("list").has("1 of 3 stages done · 10/45 points");
+
+    test_with_mistake(&copy, SUM, "numbers.iter().sum::<u64>().max(1)");
+    copy.lab("list").has("0 of 3 stages done · 7/45 points");
+    test_solution(&copy);
+    copy.lab("list").has("1 of 3 stages done · 10/45 points");
+}
+
+#[test]
+fn a_stage_from_release_0_7_is_done_unless_a_test_was_failing() {
+    let copy = Copy::of_the_workbook("release_0_7");
+    let progress = r#"{"version": 1, "current": null, "in_lab_order": true, "labs": {"toy": {"1": {
+        "hints_used": 1, "kept": 10, "red": [],
+        "tests": {
+            "a_sum_of_nothing_is_zero": true, "a_three_in_front_changes_nothing": true,
+            "the_order_does_not_matter": true, "two_and_two_are_four": true
+        }
+    }}}}"#;
+    copy.write(".lab/progress.json", progress);
+    copy.lab("list").has("1 of 3 stages done · 10/45 points");
+
+    copy.edit(".lab/progress.json", "[]", "[\"a_sum_of_nothing_is_zero\"]");
+    copy.lab("list").has("0 of 3 stages done · 7/45 points");
+    test_solution(&copy);
+    copy.lab("list").has("1 of 3 stages done · 10/45 points");
+}

@@ -127,6 +127,7 @@ fn stage_line(
         text += &format!("   {label}");
     }
     match progress.regressed_tests(&lab.name, stage).len() {
+        0 if progress.is_unchecked(&lab.name, stage) => format!("{text}   has new tests"),
         0 => text,
         count => {
             let failing = format!("failing: {}", style::count(count, "test"));

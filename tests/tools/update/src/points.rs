@@ -1,4 +1,4 @@
-//! Makes sure that a learner keeps their points when a release adds tests to a stage.
+//! Carries a learner's points over an update, until each stage is tested again.
 //!
 //! Call [`read`] before the workbook's files change, and pass its result to [`preserve`] afterward.
 
@@ -43,8 +43,7 @@ pub fn read(root: &Path) -> Result<Scores, Error> {
     Ok(scores)
 }
 
-/// Stores `scores` in the learner's progress, for the stages that still exist. If a stage was done,
-/// its new tests count as passed until they run.
+/// Stores `scores` in the learner's progress, for the stages that still exist.
 pub fn preserve(root: &Path, scores: &Scores) -> Result<(), Error> {
     if scores.is_empty() {
         return Ok(());

@@ -1,6 +1,6 @@
 //! Carries a learner on the short course over to the new release's steps. A finished step stays
-//! finished, even if its stage gains tests. The matching changes to the code are in
-//! [`crate::lent_code`].
+//! finished until it's tested again, even if its stage gains tests. The matching changes to the
+//! code are in [`crate::lent_code`].
 
 use crate::any_release;
 use lab::error::Error;

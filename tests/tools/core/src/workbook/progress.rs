@@ -3,15 +3,19 @@
 //! We keep two copies, and replace each one atomically. If the main file is damaged, we move it
 //! aside and restore it from the backup, or failing that, from the latest test results.
 
+mod stage;
+
+pub use stage::StageProgress;
+
 use crate::workbook::Workbook;
 use crate::workbook::durable;
-use crate::workbook::manifest::Stage;
+use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::points::Points;
 use crate::workbook::results;
-use crate::workbook::verdict::{StageResult, Verdict, percent_after_hints};
+use crate::workbook::verdict::{StageResult, percent_after_hints};
 use lab::error::Error;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -24,6 +28,10 @@ pub struct Progress {
     /// False in a file from a release that ordered the labs differently (see `standing::current`).
     #[serde(default)]
     pub in_lab_order: bool,
+    /// False in a file that was last written by 0.7 or earlier. We don't raise `version` for this,
+    /// because those releases have to read the file after `update --undo`.
+    #[serde(default)]
+    has_best_runs: bool,
     #[serde(default)]
     pub labs: ProgressByLab,
     /// Progress in stages where the short course filled in (*lent*) some of our code. It's separate
@@ -40,42 +48,6 @@ type ProgressByLab = BTreeMap<String, BTreeMap<u32, StageProgress>>;
 pub struct StageId {
     pub lab: String,
     pub stage: u32,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StageProgress {
-    /// The highest hint that was shown. [`percent_after_hints`] says what that costs.
-    #[serde(default)]
-    pub hints_used: u8,
-    /// For each test, whether it has ever passed or was credited by [`Progress::keep`]. A later
-    /// failure doesn't change that.
-    #[serde(default)]
-    pub tests: BTreeMap<String, bool>,
-    /// The tests that have passed before, but didn't in their last run.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub red: BTreeSet<String>,
-    /// The stars earned: star tests that passed, and costs in which a fully passing solution beat
-    /// our designs. They aren't worth points.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub honours: BTreeSet<String>,
-    /// The stage's points under an earlier release, before the cost of hints. New tests never lower
-    /// them.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    kept: Points,
-    /// Whether `solution --write` put our solution in this stage. Later stages can then build on
-    /// it, even though it hasn't been tested here.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub taken: bool,
-}
-
-impl StageProgress {
-    fn has_ever_passed(&self, test: &str) -> bool {
-        self.tests.get(test) == Some(&true)
-    }
-}
-
-fn is_zero(points: &Points) -> bool {
-    *points == Points::default()
 }
 
 /// The stored progress, and a warning if it had to be repaired.
@@ -96,6 +68,7 @@ impl Progress {
         Progress {
             version: VERSION,
             in_lab_order: true,
+            has_best_runs: true,
             ..Progress::default()
         }
     }
@@ -122,7 +95,7 @@ impl Progress {
     ) -> Result<Loaded, Error> {
         let dir = workbook.own_folder();
         let _lock = durable::lock(&dir)?;
-        let mut loaded = load_locked(&dir)?;
+        let mut loaded = load_locked(workbook)?;
         loaded.progress.swap_short_course(workbook);
 
         let before = loaded.progress.clone();
@@ -174,55 +147,18 @@ impl Progress {
             .is_some_and(|stages| stages.contains_key(&stage))
     }
 
-    pub fn record(&mut self, lab: &str, result: &StageResult) {
-        let stage = self.stage_mut(lab, result.stage);
-        for test in &result.tests {
-            let earned = stage.has_ever_passed(&test.name);
-            match test.verdict {
-                // The learner is in the middle of an edit, which says nothing about the test.
-                Verdict::NotBuilt => {}
-                Verdict::Todo if !earned => {}
-                Verdict::Passed => {
-                    stage.red.remove(&test.name);
-                    stage.tests.insert(test.name.clone(), true);
-                }
-                _ if earned => {
-                    stage.red.insert(test.name.clone());
-                }
-                _ => {
-                    stage.tests.insert(test.name.clone(), false);
-                }
-            }
-        }
-
-        if result.earns_stars() {
-            let beaten = result
-                .tests
-                .iter()
-                .flat_map(|test| &test.costs)
-                .filter(|cost| cost.beats_all());
-            stage.honours.extend(beaten.map(|cost| cost.name.clone()));
-            let passed = result
-                .stars
-                .iter()
-                .filter(|test| test.verdict == Verdict::Passed);
-            stage
-                .honours
-                .extend(passed.map(|test| test.report_name().replace('_', " ")));
+    /// Adds a run of one of the stages of `lab`, in a workbook of the given `version`.
+    pub fn record(&mut self, lab: &Lab, version: &str, result: &StageResult) {
+        if let Some(stage) = lab.stage(result.stage) {
+            self.stage_mut(&lab.name, result.stage)
+                .record(stage, version, result);
         }
     }
 
-    /// Preserves the earned `points` when an update changes the stage's tests. If the stage was
-    /// done, its new tests count as having passed.
+    /// Carries a stage's `points` and state over an update. They count until the stage is tested
+    /// again.
     pub fn keep(&mut self, lab: &str, stage: &Stage, points: Points, is_done: bool) {
-        let record = self.stage_mut(lab, stage.number());
-        record.kept = record.kept.max(points);
-        if is_done {
-            // An extra test has to stay unrecorded until it runs: see `is_unchecked`.
-            let graded = stage.tests().iter().filter(|test| test.extra.is_none());
-            let names = graded.map(|test| (test.name.clone(), true));
-            record.tests.extend(names);
-        }
+        self.stage_mut(lab, stage.number()).keep(points, is_done);
     }
 
     /// Records whether the stage has our solution.
@@ -254,20 +190,12 @@ impl Progress {
         red.into_iter().collect()
     }
 
-    /// Returns true if each of the stage's graded tests has passed at least once. The learner's own
-    /// tests add points, but aren't required.
-    ///
-    /// An extra test of the short course counts as passed until it runs, so a step stays done when
-    /// a release gives it one.
+    /// Returns true if one run passed all of the stage's graded tests.
     pub fn is_done(&self, lab: &str, stage: &Stage) -> bool {
-        let record = self.stage(lab, stage.number());
-        stage.tests().iter().all(|test| {
-            let passed = record.tests.get(&test.name).copied();
-            passed.unwrap_or(test.extra.is_some())
-        })
+        self.stage(lab, stage.number()).is_done(stage)
     }
 
-    /// Returns true if the stage is done, but has an extra test that has never run.
+    /// Returns true if the stage is done, but has since gained a test that has never run.
     pub fn is_unchecked(&self, lab: &str, stage: &Stage) -> bool {
         let record = self.stage(lab, stage.number());
         self.is_done(lab, stage)
@@ -280,35 +208,29 @@ impl Progress {
     /// Returns the points that the learner's own tests can still earn. `bug_tests` are the names
     /// under which the stage's bugs appear in the results.
     pub fn remaining_own_points(&self, lab: &str, stage: &Stage, bug_tests: &[String]) -> Points {
-        let hints_used = self.stage(lab, stage.number()).hints_used;
-        let available: Points = stage.bug_points(bug_tests.len()).into_iter().sum();
-        (available - self.caught_bug_points(lab, stage, bug_tests))
-            .percent(percent_after_hints(hints_used))
-    }
-
-    fn caught_bug_points(&self, lab: &str, stage: &Stage, bug_tests: &[String]) -> Points {
         let record = self.stage(lab, stage.number());
-        bug_tests
-            .iter()
-            .zip(stage.bug_points(bug_tests.len()))
-            .filter(|(name, _)| record.has_ever_passed(name))
-            .map(|(_, points)| points)
-            .sum()
+        let available: Points = stage.bug_points(bug_tests.len()).into_iter().sum();
+        (available - record.own_points(stage, bug_tests))
+            .percent(percent_after_hints(record.hints_used))
     }
 
     /// Returns the points earned in the stage, after deducting for hints.
     pub fn points(&self, lab: &str, stage: &Stage, bug_tests: &[String]) -> Points {
         let record = self.stage(lab, stage.number());
-        let graded = stage
-            .tests()
-            .iter()
-            .zip(stage.test_points())
-            .filter(|(test, _)| record.has_ever_passed(&test.name))
-            .map(|(_, points)| points);
-        let own = self.caught_bug_points(lab, stage, bug_tests);
-        (graded.sum::<Points>() + own)
-            .max(record.kept.min(stage.points()))
+        record
+            .points(stage, bug_tests)
             .percent(percent_after_hints(record.hints_used))
+    }
+
+    fn migrated(mut self) -> Progress {
+        if !self.has_best_runs {
+            self.has_best_runs = true;
+            let labs = self.labs.values_mut().chain(self.short.values_mut());
+            for record in labs.flat_map(BTreeMap::values_mut) {
+                record.derive_best_run();
+            }
+        }
+        self
     }
 }
 
@@ -324,12 +246,14 @@ fn save_locked(dir: &Path, progress: &Progress) -> Result<(), Error> {
     let mut text = serde_json::to_string_pretty(progress)
         .map_err(|error| Error::Environment(format!("cannot write progress: {error}")))?;
     text.push('\n');
-    durable::replace(&main_path(dir), text.as_bytes())?;
-    durable::replace(&backup_path(dir), text.as_bytes())
+    // The backup goes first. If we're interrupted, repeating the command then writes both again.
+    durable::replace(&backup_path(dir), text.as_bytes())?;
+    durable::replace(&main_path(dir), text.as_bytes())
 }
 
 /// Reads the progress, and recovers it if necessary. The caller must hold the lock.
-fn load_locked(dir: &Path) -> Result<Loaded, Error> {
+fn load_locked(workbook: &Workbook) -> Result<Loaded, Error> {
+    let dir = &workbook.own_folder();
     let path = main_path(dir);
     let backup = backup_path(dir);
     let problem = match read(&path) {
@@ -357,7 +281,7 @@ fn load_locked(dir: &Path) -> Result<Loaded, Error> {
         }
     };
 
-    let (progress, source) = recover(dir)?;
+    let (progress, source) = recover(workbook)?;
     Ok(Loaded {
         progress,
         warning: Some(format!("{problem} {source}")),
@@ -365,8 +289,8 @@ fn load_locked(dir: &Path) -> Result<Loaded, Error> {
 }
 
 /// Rebuilds the progress without the main file. Also returns a phrase that says where it came from.
-fn recover(dir: &Path) -> Result<(Progress, &'static str), Error> {
-    let backup = backup_path(dir);
+fn recover(workbook: &Workbook) -> Result<(Progress, &'static str), Error> {
+    let backup = backup_path(&workbook.own_folder());
     match read(&backup) {
         ReadOutcome::Valid(progress) => return Ok((progress, "from its backup")),
         ReadOutcome::Newer => return Err(newer_version_error(&backup)),
@@ -377,7 +301,7 @@ fn recover(dir: &Path) -> Result<(Progress, &'static str), Error> {
         ReadOutcome::Missing => {}
     }
 
-    Ok(match results::rebuild_progress(dir) {
+    Ok(match results::rebuild_progress(workbook) {
         Some(progress) => (
             progress,
             "from the latest test results; run `cargo lab grade` to fill in the rest",
@@ -414,7 +338,7 @@ fn read(path: &Path) -> ReadOutcome {
     };
     match serde_json::from_slice::<Progress>(&bytes) {
         Ok(progress) if progress.version > VERSION => ReadOutcome::Newer,
-        Ok(progress) => ReadOutcome::Valid(progress),
+        Ok(progress) => ReadOutcome::Valid(progress.migrated()),
         Err(error) => ReadOutcome::Damaged(error.to_string()),
     }
 }

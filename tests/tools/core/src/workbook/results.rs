@@ -15,7 +15,6 @@ use lab::error::Error;
 use lab::notes;
 use serde::{Deserialize, Serialize};
 use std::fs;
-use std::path::Path;
 
 const FILE: &str = "results.json";
 
@@ -46,9 +45,10 @@ pub fn record(
     stage: Option<&Stage>,
     fresh: &[StageResult],
 ) -> Result<Progress, Error> {
+    let version = workbook.version();
     let loaded = Progress::update(workbook, |progress| {
         for result in fresh {
-            progress.record(&lab.name, result);
+            progress.record(lab, &version, result);
         }
     })?;
     if let Some(warning) = loaded.warning {
@@ -59,11 +59,7 @@ pub fn record(
 }
 
 fn load(workbook: &Workbook) -> Option<Results> {
-    load_from(&workbook.own_folder())
-}
-
-fn load_from(state_dir: &Path) -> Option<Results> {
-    let text = fs::read_to_string(state_dir.join(FILE)).ok()?;
+    let text = fs::read_to_string(workbook.own_folder().join(FILE)).ok()?;
     serde_json::from_str(&text).ok()
 }
 
@@ -168,21 +164,25 @@ fn done_stages(workbook: &Workbook, progress: &Progress) -> Vec<StageId> {
     done
 }
 
-/// Reconstructs lost progress from the results in `state_dir`, the `.lab` directory.
-pub fn rebuild_progress(state_dir: &Path) -> Option<Progress> {
-    let results = load_from(state_dir)?;
+/// Reconstructs lost progress from the latest results.
+pub fn rebuild_progress(workbook: &Workbook) -> Option<Progress> {
+    let results = load(workbook)?;
+    let version = workbook.version();
 
     let mut progress = Progress::fresh();
     progress.current = Some(results.current);
-    for lab in &results.labs {
+    for stored in &results.labs {
+        let Some(lab) = workbook.labs.iter().find(|lab| lab.name == stored.lab) else {
+            continue;
+        };
         // A stage with lent tasks is worth no points, and must not gain any this way.
-        for stage in lab
+        for stage in stored
             .stages
             .iter()
             .filter(|stage| stage.max > Points::default())
         {
-            progress.record(&lab.lab, stage);
-            progress.take_hint(&lab.lab, stage.stage, stage.hints_used);
+            progress.record(lab, &version, stage);
+            progress.take_hint(&lab.name, stage.stage, stage.hints_used);
         }
     }
     Some(progress)
@@ -233,7 +233,7 @@ fn refresh(workbook: &Workbook, stored: &mut LabResult, lab: &Lab, progress: &Pr
             .tests
             .retain(|test| still_exists(&test.name) || test.is_own());
         stage.hints_used = progress.stage(&lab.name, stage.stage).hints_used;
-        // Show the points earned so far, which a failing run doesn't take away.
+        // Show the points of the best run, which may not be the latest.
         stage.points = standing::stage_points(workbook, progress, lab, manifest);
         stage.max = manifest.points();
     }

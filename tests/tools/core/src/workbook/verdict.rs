@@ -95,7 +95,8 @@ pub struct TestResult {
     pub faults: Option<u64>,
     #[serde(default)]
     pub location: Option<String>,
-    /// Whether we skipped this bug because the learner's own tests fail on the reference solution.
+    /// Whether the test failed without running: either the code breaks one of our rules, or this is
+    /// a bug and the learner's own tests fail on the reference solution.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub untried: bool,
     /// How many runs a black-box judge searched for a failure.
@@ -190,7 +191,11 @@ impl TestResult {
 
     /// Returns true if this result is about the learner's own tests.
     pub fn is_own(&self) -> bool {
-        self.name.starts_with("mine::")
+        Self::is_own_name(&self.name)
+    }
+
+    pub(super) fn is_own_name(name: &str) -> bool {
+        name.starts_with("mine::")
     }
 
     /// Returns true if the test timed out on an overloaded machine.
@@ -210,7 +215,7 @@ impl TestResult {
         self.did_not_run() && other.did_not_run() && self.message == other.message
     }
 
-    fn did_not_run(&self) -> bool {
+    pub fn did_not_run(&self) -> bool {
         self.untried || self.verdict == Verdict::NotBuilt
     }
 

@@ -48,11 +48,7 @@ impl Window<'_> {
     pub(super) fn open_task(&self) -> Result<Option<Task>, Error> {
         let stage_progress =
             standing::load(self.workbook)?.stage(&self.lab.name, self.stage.number());
-        let fails = |test: &Test| {
-            let has_ever_passed = stage_progress.tests.get(&test.name) == Some(&true);
-            let has_regressed = stage_progress.red.contains(&test.name);
-            !has_ever_passed || has_regressed
-        };
+        let fails = |test: &Test| !stage_progress.passed_last(&test.name);
         let sources = learner_sources::texts(&self.workbook.lab_folder(&self.lab.name));
         let Some(open) = first_open(self.stage, &sources, fails) else {
             return Ok(None);
