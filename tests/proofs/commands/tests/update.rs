@@ -86,7 +86,7 @@ fn an_update_brings_what_is_new_and_keeps_what_is_the_learners() {
         .has("kept      labs/toy/src/helper.rs: yours")
         .has("kept      labs/toy/tests/mine.rs: your own tests")
         .has("replaced  tests/graded/toy/s1_sum.rs: you had changed it, so your version is in the backup")
-        .has("Your points and progress are unchanged");
+        .has("Your finished stages count until you test them again");
     let merged = old.read("labs/toy/src/lib.rs");
     for part in [
         "mod helper;",
@@ -156,6 +156,8 @@ fn points_and_finished_stages_stay() {
     let new = next("update_points_new");
     new.lab("update ../update_points").ends_with(0);
     assert_eq!(points(&old), before);
+    old.lab("list").has("9 of 10 points   has new tests");
+    assert!(!old.read(".lab/progress.json").contains("a_new_test"));
 }
 
 #[test]
@@ -173,6 +175,80 @@ fn an_update_that_could_not_keep_the_points_is_done_again() {
         .ends_with(0)
         .has("interrupted");
     assert_eq!(points(&old), before);
+}
+
+/// Runs a command that the system kills as soon as a file that it writes exceeds 512 KiB.
+#[cfg(unix)]
+fn kill_in_large_file(copy: &Copy, line: &str) {
+    use std::os::unix::process::ExitStatusExt;
+    // Bash counts in KiB.
+    let command = copy.command(line);
+    let output = Command::new("bash")
+        .args(["-c", "ulimit -c 0 -f 512 && exec \"$@\"", "bash"])
+        .arg(command.get_program())
+        .args(command.get_args())
+        .envs(
+            command
+                .get_envs()
+                .filter_map(|(name, value)| Some((name, value?))),
+        )
+        .current_dir(&copy.root)
+        .output()
+        .unwrap();
+    assert!(output.status.signal().is_some(), "{output:?}");
+}
+
+#[cfg(unix)]
+#[test]
+fn an_update_that_is_interrupted_while_it_rolls_back_ends_like_a_clean_one() {
+    let new = next("update_twice_new");
+    let [(clean, before), (old, _)] = ["update_once", "update_twice"].map(|name| {
+        let (old, before) = finished(name);
+        old.write("book/src/toy/1-sum.md", &"long ".repeat(200_000));
+        (old, before)
+    });
+    new.lab("update ../update_once").ends_with(0);
+
+    let blocked = old.path(".lab/progress.json.new");
+    fs::create_dir(&blocked).unwrap();
+    new.lab("update ../update_twice").ends_with(3);
+    fs::remove_dir(&blocked).unwrap();
+    for _ in 0..2 {
+        kill_in_large_file(&new, "update ../update_twice");
+    }
+    new.lab("update ../update_twice").ends_with(0);
+
+    assert_eq!(points(&old), before);
+    assert!(files(&old.root) == files(&clean.root));
+    let progress = ".lab/progress.json";
+    assert_eq!(old.read(progress), clean.read(progress));
+}
+
+#[cfg(unix)]
+#[test]
+fn an_undo_that_is_interrupted_can_be_repeated() {
+    let (old, new) = (worked("undo_twice"), next("undo_twice_new"));
+    old.write("book/src/toy/1-sum.md", &"long ".repeat(200_000));
+    let before = files(&old.root);
+    new.lab("update ../undo_twice").ends_with(0);
+
+    kill_in_large_file(&old, "update --undo");
+    old.lab("update --undo").ends_with(0);
+    assert!(files(&old.root) == before);
+}
+
+#[cfg(unix)]
+#[test]
+fn a_workbook_is_still_one_after_a_kill_in_the_file_that_marks_it() {
+    let (old, new) = (worked("update_marker"), next("update_marker_new"));
+    let marker = "tests/graded/catalogue.toml";
+    let before = old.read(marker);
+    new.write(marker, &(before.clone() + &"# long\n".repeat(200_000)));
+
+    kill_in_large_file(&new, "update ../update_marker");
+    assert!(old.read(marker) == before);
+    old.lab("update --undo").ends_with(0);
+    assert!(files(&old.root) == files(&worked("update_marker_same").root));
 }
 
 #[test]

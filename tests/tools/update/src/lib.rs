@@ -10,6 +10,8 @@
 //!    whether the learner changed a file, and leaves the labs to `lab_files` and `merge`.
 //! 3. `record` backs up the affected files and carries out the plan. `--undo` restores that backup.
 //! 4. `points` and `short_steps` preserve the learner's progress, even if the tests have changed.
+//!
+//! If an update is interrupted, the next one rolls it back before it looks at the workbook.
 
 mod any_release;
 mod base;
@@ -37,7 +39,7 @@ use lab_core::workbook::checksums::{self, version::Version};
 use lab_core::workbook::generated::lock_file;
 use lab_core::workbook::{assignments::Assignments, manifest};
 use plan::{Action, Plan};
-use record::Records;
+use record::{Direction, Records};
 use std::path::{Path, PathBuf};
 
 struct Args {
@@ -63,18 +65,18 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
 fn update(args: &Args) -> Result<(), Error> {
     let root = find_workbook(args)?;
     let records = Records::open(&root)?;
+    let interrupted = roll_back_interrupted(&records)?;
     if args.undo {
-        return undo(&root, &records);
+        // Rolling an update back is all it takes to undo it.
+        return match interrupted {
+            Some(Direction::Update) => Ok(()),
+            Some(Direction::Undo) | None => undo(&root, &records),
+        };
     }
 
     let mut release = Release::current()?;
     reject_downgrade(&root, &release)?;
     reject_full_release(&root, &release)?;
-    if let Some(record) = records.last()?
-        && !record::is_complete(&record)
-    {
-        undo_interrupted(&records, &record)?;
-    }
 
     let kept = earlier_labs::add(&root, &mut release)?;
     let mut plan = planner::plan(&root, &mut release)?;
@@ -89,18 +91,19 @@ fn update(args: &Args) -> Result<(), Error> {
     // Read the progress while the workbook still has the tests that it was earned with.
     let scores = points::read(&root)?;
     let short_course = short_steps::OldCourse::read(&root)?;
-    let record = records.apply(&plan, || {
+    let record = records.apply(Direction::Update, &plan, || {
         points::preserve(&root, &scores)?;
-        short_course.preserve(&root)
+        short_course.preserve(&root)?;
+        if kept.cargo_files_merged
+            && plan.contains_key(manifests::LOCK_FILE)
+            && lock_file::resolve(&root).is_err()
+        {
+            lab::notes::say(
+                "cargo couldn't check Cargo.lock offline, so it will do that the next time it runs",
+            );
+        }
+        Ok(())
     })?;
-    if kept.cargo_files_merged
-        && plan.contains_key(manifests::LOCK_FILE)
-        && lock_file::resolve(&root).is_err()
-    {
-        lab::notes::say(
-            "cargo couldn't check Cargo.lock offline, so it will do that the next time it runs",
-        );
-    }
 
     print_summary(&root, &plan, &record);
     style::put(&short_course.describe_changes(&root)?);
@@ -165,19 +168,23 @@ fn reject_full_release(root: &Path, release: &Release) -> Result<(), Error> {
     Ok(())
 }
 
-/// Undoes an interrupted update, so that the next one starts from a consistent workbook. Lab files
-/// that the learner has edited since then are kept.
-fn undo_interrupted(records: &Records, record: &Path) -> Result<(), Error> {
-    style::put("the last update was interrupted, so it's being undone first\n");
-    let mut plan = records.reverse(record)?;
-    for path in records.changed_since(record, &plan)? {
-        let shown = style::visible(&path);
-        style::put(&format!(
-            "  keeping {shown}, because you've changed it since then\n"
-        ));
-        plan.remove(&path);
+/// Takes the workbook back to its state before the first command that didn't finish, and returns
+/// what that command was doing. Lab files that the learner has edited since then are kept.
+fn roll_back_interrupted(records: &Records) -> Result<Option<Direction>, Error> {
+    let mut first = None;
+    while let Some(record) = records.last()?
+        && !record::is_complete(&record)
+    {
+        style::put("the last update was interrupted, so it's being rolled back\n");
+        first = Some(record::direction(&record));
+        for path in records.roll_back(&record)? {
+            let shown = style::visible(&path);
+            style::put(&format!(
+                "  keeping {shown}, because you've changed it since then\n"
+            ));
+        }
     }
-    records.apply(&plan, || Ok(())).map(drop)
+    Ok(first)
 }
 
 fn undo(root: &Path, records: &Records) -> Result<(), Error> {
@@ -189,7 +196,7 @@ fn undo(root: &Path, records: &Records) -> Result<(), Error> {
     };
 
     let plan = records.reverse(&record)?;
-    let backup = records.apply(&plan, || Ok(()))?;
+    let backup = records.apply(Direction::Undo, &plan, || Ok(()))?;
     style::put(&format!(
         "undid the last update ({}). The files that this replaced are backed up in {}\n",
         style::count(plan.len(), "file"),
@@ -246,8 +253,11 @@ fn print_summary(root: &Path, plan: &Plan, record: &Path) {
         "
   other workbook files: {replaced} replaced, {added} added, {removed} removed
 
-Your points and progress are unchanged. Every file that changed is backed up in {record}
+Every file that changed is backed up in {record}
 and listed there in files.txt. To undo this update, run the same command with --undo.
+
+Your finished stages count until you test them again. `cargo lab grade` checks them all
+against this release's tests.
 "
     ));
 }

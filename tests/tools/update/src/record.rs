@@ -7,15 +7,19 @@
 //!   versions later, the learner has edited it.
 //! - `files.txt` has each file's action, path and note, separated by tabs. It's written after those
 //!   copies, and before the workbook is touched.
-//! - `complete` is written last. If it's missing, the update was interrupted.
+//! - `undo` marks a record of `--undo`.
+//! - `complete` is written last. If it's missing, the update was interrupted. Once it's rolled
+//!   back, `files.txt` is renamed to `rolled-back.txt`.
+//!
+//! Each file is replaced atomically, so it always has either its old contents or its new ones.
 
 use crate::plan::{Action, Plan, Step, is_missing};
 use lab::archive::{self, File};
 use lab::error::Error;
+use lab::portable;
 use lab_core::source::backup;
 use lab_core::workbook::durable;
 use std::fs;
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 pub struct Records {
@@ -29,6 +33,15 @@ const BEFORE_DIR: &str = "before";
 const WRITTEN_DIR: &str = "written";
 const LIST_FILE: &str = "files.txt";
 const COMPLETE_FILE: &str = "complete";
+const UNDO_FILE: &str = "undo";
+const ROLLED_BACK_FILE: &str = "rolled-back.txt";
+
+/// The command that made a record.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Direction {
+    Update,
+    Undo,
+}
 
 impl Records {
     pub fn open(root: &Path) -> Result<Records, Error> {
@@ -41,7 +54,7 @@ impl Records {
     }
 
     /// Returns the newest record's directory. One without a `files.txt` doesn't count, because its
-    /// update never touched the workbook.
+    /// update either never touched the workbook or was rolled back.
     pub fn last(&self) -> Result<Option<PathBuf>, Error> {
         let entries = fs::read_dir(&self.dir).map_err(Error::file("read", &self.dir))?;
         let last = entries
@@ -56,30 +69,61 @@ impl Records {
     /// marked as complete if that succeeds. Returns the new record's directory.
     pub fn apply(
         &self,
+        direction: Direction,
         plan: &Plan,
         finish: impl FnOnce() -> Result<(), Error>,
     ) -> Result<PathBuf, Error> {
-        let record = backup::create_timestamped_dir(&self.dir)?;
-        self.back_up(plan, &record)?;
+        let record = self.back_up(plan)?;
+        if direction == Direction::Undo {
+            durable::replace(&record.join(UNDO_FILE), b"")?;
+        }
         durable::replace(&record.join(LIST_FILE), format_list(plan).as_bytes())?;
 
+        self.carry_out(plan)?;
+        finish()?;
+        durable::replace(&record.join(COMPLETE_FILE), b"")?;
+        Ok(record)
+    }
+
+    /// Restores the files that the interrupted `record` changed, except for the lab files that the
+    /// learner has edited since. Returns the paths of those.
+    ///
+    /// `record` stays the newest one until this has finished, so it's safe to interrupt this too.
+    pub fn roll_back(&self, record: &Path) -> Result<Vec<String>, Error> {
+        // The interruption may have left a temporary file, or an empty directory for a new one.
+        for path in changed_paths(record)? {
+            self.remove(&durable::temp_path(&self.root.join(path)))?;
+        }
+
+        let mut plan = self.reverse(record)?;
+        let edited = self.changed_since(record, &plan)?;
+        plan.retain(|path, _| !edited.contains(path));
+        // The learner may have edited a file outside their labs, too.
+        self.back_up(&plan)?;
+        self.carry_out(&plan)?;
+
+        let list = record.join(LIST_FILE);
+        portable::rename(&list, &record.join(ROLLED_BACK_FILE))
+            .map_err(Error::file("rename", &list))?;
+        Ok(edited)
+    }
+
+    fn carry_out(&self, plan: &Plan) -> Result<(), Error> {
         // Remove files first, because one may be in the way of a new directory.
         for (path, _) in changes(plan).filter(|(_, step)| step.file.is_none()) {
-            self.remove(path)?;
+            self.remove(&self.root.join(path))?;
         }
         for (path, step) in changes(plan) {
             if let Some(file) = &step.file {
                 write(&self.root, path, file)?;
             }
         }
-
-        finish()?;
-        durable::replace(&record.join(COMPLETE_FILE), b"")?;
-        Ok(record)
+        Ok(())
     }
 
-    /// Fills the record's `before` and `written` directories.
-    fn back_up(&self, plan: &Plan, record: &Path) -> Result<(), Error> {
+    /// Creates a record that only has `before` and `written`, and returns its directory.
+    fn back_up(&self, plan: &Plan) -> Result<PathBuf, Error> {
+        let record = backup::create_timestamped_dir(&self.dir)?;
         for (path, step) in changes(plan) {
             if let Some(file) = read(&self.root, path)? {
                 write(&record.join(BEFORE_DIR), path, &file)?;
@@ -90,26 +134,15 @@ impl Records {
                 write(&record.join(WRITTEN_DIR), path, file)?;
             }
         }
-        Ok(())
+        Ok(record)
     }
 
     /// Returns a plan that undoes the update in `record`.
     pub fn reverse(&self, record: &Path) -> Result<Plan, Error> {
-        let list = record.join(LIST_FILE);
-        let text = fs::read_to_string(&list).map_err(Error::file("read", &list))?;
-
         let mut plan = Plan::new();
-        for line in text.lines() {
-            let mut fields = line.split('\t');
-            let (Some(action), Some(path)) = (fields.next(), fields.next()) else {
-                continue;
-            };
-            if action == Action::Kept.as_str() {
-                continue;
-            }
-
-            let before = read(&record.join(BEFORE_DIR), path)?;
-            let now = read(&self.root, path)?;
+        for path in changed_paths(record)? {
+            let before = read(&record.join(BEFORE_DIR), &path)?;
+            let now = read(&self.root, &path)?;
             if before == now {
                 continue;
             }
@@ -118,7 +151,7 @@ impl Records {
                 (Some(before), None) => Step::add(before),
                 (Some(before), Some(_)) => Step::replace(before),
             };
-            plan.insert(path.to_string(), step);
+            plan.insert(path, step);
         }
         Ok(plan)
     }
@@ -126,7 +159,7 @@ impl Records {
     /// Returns the lab files that the learner has edited since the update in `record`. `plan` must
     /// come from [`Records::reverse`], which leaves out the files that still have their old
     /// contents.
-    pub fn changed_since(&self, record: &Path, plan: &Plan) -> Result<Vec<String>, Error> {
+    fn changed_since(&self, record: &Path, plan: &Plan) -> Result<Vec<String>, Error> {
         let mut changed = Vec::new();
         for path in plan.keys().filter(|path| is_lab_file(path)) {
             let bytes = |file: Option<File>| file.map(|file| file.bytes);
@@ -139,16 +172,15 @@ impl Records {
     }
 
     /// Removes a file, and any directories that this leaves empty.
-    fn remove(&self, path: &str) -> Result<(), Error> {
-        let path = self.root.join(path);
-        if let Err(error) = fs::remove_file(&path)
-            && error.kind() != ErrorKind::NotFound
+    fn remove(&self, path: &Path) -> Result<(), Error> {
+        if let Err(error) = fs::remove_file(path)
+            && !is_missing(&error)
         {
-            return Err(Error::file("remove", &path)(error));
+            return Err(Error::file("remove", path)(error));
         }
 
         for dir in path.ancestors().skip(1).take_while(|dir| *dir != self.root) {
-            if fs::remove_dir(dir).is_err() {
+            if fs::remove_dir(dir).is_err() && dir.exists() {
                 break;
             }
         }
@@ -159,6 +191,27 @@ impl Records {
 /// Returns false if the update in `record` was interrupted.
 pub fn is_complete(record: &Path) -> bool {
     record.join(COMPLETE_FILE).is_file()
+}
+
+pub fn direction(record: &Path) -> Direction {
+    if record.join(UNDO_FILE).is_file() {
+        Direction::Undo
+    } else {
+        Direction::Update
+    }
+}
+
+/// Reads the paths in `files.txt`, except those of the files that were kept.
+fn changed_paths(record: &Path) -> Result<Vec<String>, Error> {
+    let list = record.join(LIST_FILE);
+    let text = fs::read_to_string(&list).map_err(Error::file("read", &list))?;
+    let path_if_changed = |line: &str| {
+        let mut fields = line.split('\t');
+        let action = fields.next()?;
+        let path = fields.next()?;
+        (action != Action::Kept.as_str()).then(|| path.to_string())
+    };
+    Ok(text.lines().filter_map(path_if_changed).collect())
 }
 
 fn changes(plan: &Plan) -> impl Iterator<Item = (&String, &Step)> {
@@ -194,9 +247,12 @@ fn read(dir: &Path, path: &str) -> Result<Option<File>, Error> {
 fn write(dir: &Path, path: &str, file: &File) -> Result<(), Error> {
     let target = dir.join(path);
     if !is_lab_file(path) {
-        // Unlink it first, so that we don't write through a symlink or a hard link.
-        let _ = fs::remove_file(&target);
-        return file.put(&target).map_err(Error::file("write", &target));
+        // Renaming also keeps us from writing through a symlink or a hard link.
+        let temp = durable::temp_path(&target);
+        return file
+            .put(&temp)
+            .and_then(|()| portable::rename(&temp, &target))
+            .map_err(Error::file("write", &target));
     }
 
     if let Some(dir) = target.parent() {

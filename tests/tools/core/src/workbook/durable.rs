@@ -34,7 +34,8 @@ fn write_and_sync(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     write().map_err(Error::file("write", path))
 }
 
-fn temp_path(path: &Path) -> PathBuf {
+/// Returns where the new contents of `path` are written before they replace it.
+pub fn temp_path(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(".new");
     if LOCKS_UNSUPPORTED.load(Ordering::Relaxed) {
