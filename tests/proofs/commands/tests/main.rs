@@ -52,6 +52,7 @@ mod pasting;
 mod program_names;
 mod progress;
 mod release;
+mod rules;
 mod screens;
 mod shared_work;
 mod short;

@@ -11,7 +11,6 @@
 //!   [`hidden`] tests are a single test [`program`].
 //! - [`mod@reference`] checks that our solution passes there, before the first student is graded.
 //! - [`copied_tests`] removes copies of graded tests from the student's own tests.
-//! - [`outside_files`] flags a `src` that includes code from somewhere else.
 //! - The [`sandbox`](lab_core::exec::sandbox) or a [`container`] isolates the student's code.
 //! - [`assessment`] turns the test report into a status.
 
@@ -24,7 +23,6 @@ mod earlier;
 mod grader;
 mod hidden;
 mod log;
-mod outside_files;
 mod plan;
 mod program;
 mod reference;

@@ -1,10 +1,10 @@
 //! Finds the files that the compiler reads, so that a search doesn't mistake `client.rs~` or
 //! `client copy.rs` for the learner's code.
 //!
-//! Like the compiler, it starts at `src/lib.rs` and follows `mod`, `#[path]` and `include!`. It
-//! doesn't evaluate `#[cfg]`.
+//! Like the compiler, it starts at `src/lib.rs` and follows `mod`, `#[path]` and the `include!`
+//! macros. It doesn't evaluate `#[cfg]`.
 
-use crate::rust_text::words;
+use crate::rust_text::tokens;
 use crate::skeleton::Sources;
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
@@ -33,88 +33,178 @@ impl Module {
     }
 }
 
-/// Keeps the files that the compiler reads. If we can't tell, because `lib.rs` is missing or a
-/// macro picks the file, all of them stay.
+/// A line that makes the compiler read another file. The paths are relative to the package.
+pub struct Inclusion {
+    /// The file that has the line.
+    pub file: PathBuf,
+    /// The line's number, starting at 1.
+    pub line: usize,
+    /// The file that's read, which may not exist. `None` if a macro computes its path.
+    pub target: Option<PathBuf>,
+}
+
+/// What a piece of code makes the compiler read.
+enum Target {
+    Code(Module),
+    /// A file for `include_str!` or `include_bytes!`.
+    Data(PathBuf),
+    /// A file in the usual place, for a module whose name is a macro's argument.
+    UnnamedModule,
+    ComputedPath,
+}
+
+/// The result of following the declarations from `lib.rs`.
+#[derive(Default)]
+struct Search {
+    reached: BTreeSet<PathBuf>,
+    inclusions: Vec<Inclusion>,
+    /// Whether a macro picks a file, so that the compiler may read more than we reached.
+    is_incomplete: bool,
+}
+
+/// Keeps the files that the compiler reads as code. If we can't tell, because `lib.rs` is missing
+/// or a macro picks the file, all of them stay.
 pub fn compiled(mut sources: Sources) -> Sources {
-    if sources.contains_key(Path::new(LIBRARY))
-        && let Some(reached) = reachable_files(&sources)
-    {
-        sources.retain(|path, _| reached.contains(path));
+    let search = search(&sources);
+    if sources.contains_key(Path::new(LIBRARY)) && !search.is_incomplete {
+        sources.retain(|path, _| search.reached.contains(path));
     }
     sources
 }
 
-/// Returns the files outside `src` that the library may compile, relative to its package. Returns
-/// `None` if we can't tell, because a macro picks a file.
-pub fn outside_src(sources: &Sources) -> Option<BTreeSet<PathBuf>> {
-    let mut files = reachable_files(sources)?;
-    files.retain(|path| !path.starts_with("src"));
-    Some(files)
+/// Returns the lines of the library that refer to other files. A `mod` appears twice, because its
+/// file can have two names.
+pub fn inclusions(sources: &Sources) -> Vec<Inclusion> {
+    search(sources).inclusions
 }
 
-/// Returns the files that the library may refer to, even those that aren't in `sources`.
-fn reachable_files(sources: &Sources) -> Option<BTreeSet<PathBuf>> {
-    let mut reached = BTreeSet::new();
+fn search(sources: &Sources) -> Search {
+    let mut search = Search::default();
     let mut pending = vec![Module::at(Path::new(LIBRARY))];
     while let Some(module) = pending.pop() {
-        if reached.insert(module.file.clone())
-            && let Some(text) = sources.get(&module.file)
-        {
-            pending.extend(submodules(&module, text)?);
+        let is_new = search.reached.insert(module.file.clone());
+        let Some(text) = sources.get(&module.file).filter(|_| is_new) else {
+            continue;
+        };
+
+        for (line, target) in targets(&module, text) {
+            let target = match target {
+                Target::Code(submodule) => {
+                    let file = submodule.file.clone();
+                    pending.push(submodule);
+                    Some(file)
+                }
+                Target::Data(file) => Some(file),
+                Target::UnnamedModule => {
+                    search.is_incomplete = true;
+                    continue;
+                }
+                Target::ComputedPath => {
+                    search.is_incomplete = true;
+                    None
+                }
+            };
+            let file = module.file.clone();
+            search.inclusions.push(Inclusion { file, line, target });
         }
     }
-    Some(reached)
+    search
 }
 
-/// Returns the files that `text` may refer to, whether or not they exist. Returns `None` if a macro
-/// picks one of them.
-fn submodules(module: &Module, text: &str) -> Option<Vec<Module>> {
-    let words = words(up_to_last_declaration(text));
-    let parent_dir = module.file.parent()?;
+/// Returns the files that `text` may refer to, each with the number of the line that does.
+fn targets(module: &Module, text: &str) -> Vec<(usize, Target)> {
+    let text = up_to_last_declaration(text);
+    let tokens = tokens(text);
+    let words: Vec<&str> = tokens.iter().map(|range| &text[range.clone()]).collect();
+    let parent_dir = module.file.parent().unwrap_or(Path::new(""));
+
     let mut found = Vec::new();
+    let mut line = 1;
+    let mut counted_up_to = 0;
     // For each open brace, the directory of the inline module that it starts, if it starts one.
     let mut braces: Vec<Option<PathBuf>> = Vec::new();
     let mut path_attribute = None;
     let mut next_inline_dir = None;
+    let mut is_in_cfg_attr = false;
 
-    for index in 0..words.len() {
+    for (index, token) in tokens.iter().enumerate() {
+        line += text[counted_up_to..token.start].matches('\n').count();
+        counted_up_to = token.start;
+        let mut add = |target| found.push((line, target));
         let inline_dir = || braces.iter().flatten().last().map(PathBuf::as_path);
         let module_at = |path: &str| Module::at(&inline_dir().unwrap_or(parent_dir).join(path));
+
         match words[index..] {
             ["{", ..] => braces.push(next_inline_dir.take()),
             ["}", ..] => drop(braces.pop()),
-            ["[", "path", "=", literal, "]", ..] => path_attribute = unquoted(literal),
-            // With `#[cfg_attr(…, path = "…")]`, the compiler reads either this file or the usual
-            // one.
-            [",", "path", "=", literal, ..] => found.extend(unquoted(literal).map(module_at)),
-            ["include", "!", _, literal, ..] => {
-                found.push(Module::at(&parent_dir.join(unquoted(literal)?)));
+            ["cfg_attr", "(", ..] => is_in_cfg_attr = true,
+            ["]", ..] => is_in_cfg_attr = false,
+            ["#", "[", "path", "=", literal, ..] => match unquoted(literal) {
+                Some(path) => path_attribute = Some(path),
+                None => add(Target::ComputedPath),
+            },
+            // The compiler reads either this file or the usual one.
+            [",", "path", "=", literal, ..] if is_in_cfg_attr => {
+                let explicit = unquoted(literal).map(module_at);
+                add(explicit.map_or(Target::ComputedPath, Target::Code));
             }
-            ["mod", "$", ..] => return None,
+            [
+                name @ ("include" | "include_str" | "include_bytes"),
+                "!",
+                "(" | "[" | "{",
+                ref argument @ ..,
+            ] => {
+                add(match included_file(parent_dir, argument) {
+                    Some(file) if name == "include" => Target::Code(file),
+                    Some(file) => Target::Data(file.file),
+                    None => Target::ComputedPath,
+                });
+            }
+            ["mod", "$", ..] if path_attribute.is_none() => add(Target::UnnamedModule),
             ["mod", "r", "#", name, end, ..] | ["mod", name, end, ..] => {
                 let directory = inline_dir().unwrap_or(&module.directory).join(name);
                 match (path_attribute.take().map(module_at), end) {
                     (Some(explicit), "{") => next_inline_dir = Some(explicit.file),
                     (None, "{") => next_inline_dir = Some(directory),
-                    (Some(explicit), _) => found.push(explicit),
+                    (Some(explicit), _) => add(Target::Code(explicit)),
                     (None, _) => {
-                        found.push(Module::at(&directory.join("mod.rs")));
+                        add(Target::Code(Module::at(&directory.join("mod.rs"))));
                         let file = directory.with_extension("rs");
-                        found.push(Module { file, directory });
+                        add(Target::Code(Module { file, directory }));
                     }
                 }
             }
             _ => {}
         }
     }
-    Some(found)
+    found
 }
 
-/// Cuts `text` off at the first `;` after its last `mod` or `include!`. This search runs on every
+/// Returns the file that the `argument` of an `include!` macro names, in a source file in `dir`.
+fn included_file(dir: &Path, argument: &[&str]) -> Option<Module> {
+    const IN_PACKAGE: [&str; 9] = [
+        "concat",
+        "!",
+        "(",
+        "env",
+        "!",
+        "(",
+        "\"CARGO_MANIFEST_DIR\"",
+        ")",
+        ",",
+    ];
+    let path = match argument.strip_prefix(&IN_PACKAGE) {
+        Some([literal, ")", ..]) => PathBuf::from(unquoted(literal)?.strip_prefix('/')?),
+        _ => dir.join(unquoted(argument.first()?)?),
+    };
+    Some(Module::at(&path))
+}
+
+/// Cuts `text` off at the first `;` after its last `mod` or `include`. This search runs on every
 /// save, and declarations are usually at the top, so it pays not to tokenize the rest.
 fn up_to_last_declaration(text: &str) -> &str {
     let text = text.trim_start_matches('\u{feff}');
-    let last = ["mod ", "mod\t", "mod\n", "mod\r", "include!"]
+    let last = ["mod ", "mod\t", "mod\n", "mod\r", "include"]
         .into_iter()
         .filter(|start| text.contains(start))
         .filter_map(|start| text.rfind(start))
@@ -127,13 +217,17 @@ fn up_to_last_declaration(text: &str) -> &str {
         .map_or(text, |end| &text[..=last + end])
 }
 
+/// Returns the contents of a string literal, unless it has an escape.
 fn unquoted(literal: &str) -> Option<&str> {
-    literal.split('"').nth(1)
+    literal
+        .split('"')
+        .nth(1)
+        .filter(|text| !text.contains('\\'))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{compiled, outside_src};
+    use super::{compiled, inclusions};
     use crate::portable::slashed;
     use crate::skeleton::{self, Sources};
     use std::path::Path;
@@ -216,7 +310,9 @@ mod tests {
         assert!(!labs.is_empty());
         for lab in labs {
             let all = skeleton::derive(&lab).unwrap();
-            assert_eq!(outside_src(&all), Some([].into()));
+            for inclusion in inclusions(&all) {
+                assert!(inclusion.target.unwrap().starts_with("src"));
+            }
             let kept = compiled(all.clone());
             assert_eq!(
                 kept.keys().collect::<Vec<_>>(),

@@ -8,7 +8,7 @@ use lab::skeleton;
 use lab::style::{Color, paint};
 use lab_core::build::cargo::Built;
 use lab_core::build::crates;
-use lab_core::source::{learner_sources, real_clocks};
+use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use std::path::Path;
@@ -67,9 +67,7 @@ const SUSPECT_ASYNC_WORDS: [(Option<&str>, &str, &str); 7] = [
 
 /// Returns the hints for a run of `stages`, as lines for the terminal.
 pub fn render_hints(workbook: &Workbook, lab: &Lab, stages: &[&Stage], built: &Built) -> String {
-    let clocks = real_clocks::locations(workbook, lab, stages);
-    let mut hints: Vec<String> = real_clocks::advice(&clocks).into_iter().collect();
-    hints.extend(source_hints(workbook, &lab.name));
+    let mut hints = source_hints(workbook, &lab.name);
     let has_build_error = stages
         .iter()
         .any(|stage| built.program(&stage.target()).is_none());

@@ -14,6 +14,7 @@ use lab_core::report::screen;
 use lab_core::run::regressions;
 use lab_core::run::testing::{self, Settings, Side};
 use lab_core::run::trace;
+use lab_core::source::rules::Violations;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage, Test};
 use lab_core::workbook::progress::Progress;
@@ -128,6 +129,7 @@ pub fn run(
     settings.on_first_failure = Some(screen::print_first_failure);
     settings.locates_fault = true;
     if !settings.is_partial() {
+        settings.rejected = Violations::find(workbook, lab).by_stage();
         settings.failures = Some(trace::failures_dir(workbook, &lab.name)?);
     }
 

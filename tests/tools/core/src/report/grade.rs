@@ -7,7 +7,7 @@ use crate::report::readable::wrap_to_terminal;
 use crate::report::seed_key::SeedKey;
 use crate::report::{Release, Report, junit, learner_tests, screen};
 use crate::run::testing::{self, Settings, Side};
-use crate::source::real_clocks;
+use crate::source::rules::Violations;
 use crate::workbook::checksums::baseline::{Baseline, Source};
 use crate::workbook::manifest::{Lab, Stage, Test};
 use crate::workbook::points::Points;
@@ -144,10 +144,7 @@ fn grade(
                 .map_err(|error| Error::Environment(format!("cannot write the report: {error}")))?;
             style::put(&format!("{json}\n"));
         }
-        Format::Junit => {
-            eprint!("{}", clock_notes(&report));
-            style::put(&junit::report(&report));
-        }
+        Format::Junit => style::put(&junit::report(&report)),
     }
     Ok(report.points == report.max)
 }
@@ -160,8 +157,10 @@ fn grade_lab(
     format: Format,
     key: &SeedKey,
 ) -> Result<LabResult, Error> {
+    let violations = Violations::find(workbook, lab);
     let settings = Settings {
         seed_key: key.value().map(str::to_string),
+        rejected: violations.by_stage(),
         ..Settings::default()
     };
     let package = testing::package(workbook, lab, Side::Learner);
@@ -186,11 +185,15 @@ fn grade_lab(
             _ => eprint!("{}", outputs.collect::<String>()),
         }
     };
-    let mut results = Vec::new();
-    if !stages.is_empty() {
-        let (package, built) = build(package, &stages, &no_cancel)?;
-        results = testing::run_built(&package, lab, &stages, &built, &settings, &no_cancel, show)?;
-    }
+    // If every stage is rejected, we don't compile the code, so an error can't quote another file.
+    let is_rejected = |stage: &&Stage| settings.rejected.contains_key(&stage.number());
+    let (package, built) = if stages.iter().all(is_rejected) {
+        (package, Built::default())
+    } else {
+        build(package, &stages, &no_cancel)?
+    };
+    let mut results =
+        testing::run_built(&package, lab, &stages, &built, &settings, &no_cancel, show)?;
 
     // Save now. Checking the learner's own tests takes minutes, and Ctrl-C shouldn't lose results.
     results::record(workbook, lab, None, &results)?;
@@ -217,7 +220,7 @@ fn grade_lab(
         points: results.iter().map(|stage| stage.points).sum(),
         max: results.iter().map(|stage| stage.max).sum(),
         stages: results,
-        real_clocks: real_clocks::locations(workbook, lab, &stages),
+        real_clocks: violations.real_clocks(&stages),
     })
 }
 
@@ -295,7 +298,6 @@ fn text_report(report: &Report) -> String {
 
     let total = format!("{} of {} points", report.points, report.max);
     text.push_str(&format!("  {}\n", style::paint(style::Color::Bold, &total)));
-    text.push_str(&clock_notes(report));
     text.push_str(&changed_files_note(report));
     text.push_str(&screen::limits_note());
     text
@@ -324,15 +326,6 @@ fn changed_files_note(report: &Report) -> String {
     } else {
         String::new()
     }
-}
-
-fn clock_notes(report: &Report) -> String {
-    report
-        .labs
-        .iter()
-        .filter_map(|lab| real_clocks::advice(&lab.real_clocks))
-        .map(|advice| wrap_to_terminal(&format!("  note: {advice}\n")))
-        .collect()
 }
 
 /// Returns the output of `rustc --version`, or "unknown".

@@ -85,7 +85,7 @@ pub fn overview(result: &StageResult) -> String {
 /// Formats a stage's results, with the details of each distinct failure.
 pub fn stage(lab: &str, result: &StageResult) -> String {
     let mut text = heading(lab, result) + "\n";
-    if let Some(error) = shared_build_error(&result.tests) {
+    if let Some(error) = shared_reason_for_not_running(&result.tests) {
         // The names of the tests would push the compiler's message off the screen.
         return text + &wrap_indented(NARROW_MARGIN, error);
     }
@@ -126,14 +126,14 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
     text
 }
 
-/// Returns the build error, if the same one kept all of these graded tests from running.
-fn shared_build_error(tests: &[TestResult]) -> Option<&str> {
+/// Returns the build error or the broken rule that kept all of these graded tests from running.
+fn shared_reason_for_not_running(tests: &[TestResult]) -> Option<&str> {
     let (first, others) = tests.split_first()?;
-    let is_build_error = first.verdict == Verdict::NotBuilt && !first.is_own();
+    let is_skipped = first.did_not_run() && !first.is_own();
     let is_shared = others
         .iter()
         .all(|test| test.skipped_for_same_reason(first));
-    (is_build_error && is_shared).then_some(&first.message)
+    (is_skipped && is_shared).then_some(&first.message)
 }
 
 /// Formats the test at `index`, leaving out its details if another test shows the same ones.

@@ -3,7 +3,7 @@
 use crate::protocol::DEFAULT_SEEDS;
 use crate::workbook::manifest::{Kind, Test};
 use crate::workbook::verdict::TestResult;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 /// How to run the tests. The default runs every test with the public seeds.
@@ -46,6 +46,9 @@ pub struct Settings {
     /// or the last one to finish.
     pub on_first_failure: Option<fn(&TestResult)>,
     pub filter: Filter,
+    /// The stages that break one of the [`crate::source::rules`], each with the reason. Their tests
+    /// fail without running.
+    pub rejected: BTreeMap<u32, String>,
 }
 
 impl Settings {

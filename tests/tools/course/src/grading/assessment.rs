@@ -8,7 +8,6 @@ use crate::results::record::{Record, Status, is_hidden};
 use crate::text::shortened;
 use lab::style;
 use lab_core::report::Report;
-use lab_core::source::real_clocks;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 
 /// A student's own tests run against the reference solution and could print its source, so we
@@ -27,14 +26,7 @@ pub fn assess(record: &mut Record, mut report: Report) {
     let stages: Vec<&StageResult> = report.labs.iter().flat_map(|lab| &lab.stages).collect();
     record.status = status(&stages);
 
-    let mut notes = explain(record.status, &stages);
-    notes.extend(
-        report
-            .labs
-            .iter()
-            .filter_map(|lab| real_clocks::note(&lab.real_clocks)),
-    );
-    record.note = notes.join("; ");
+    record.note = explain(record.status, &stages).join("; ");
     // If the row needs a look, the machine may be at fault, so the next run tries again.
     record.is_final = record.status != Status::NeedsALook;
 
@@ -68,7 +60,9 @@ fn explain(status: Status, stages: &[&StageResult]) -> Vec<String> {
         return compiler_error.into_iter().collect();
     }
 
-    let mut notes = Vec::new();
+    let rejected = graded_tests(stages).filter(|test| test.untried);
+    let mut notes: Vec<String> = rejected.map(|test| test.message.clone()).collect();
+    notes.dedup();
     for stage in stages.iter().filter(|stage| !compiles(stage)) {
         notes.push(format!("stage {} does not compile", stage.stage));
     }

@@ -7,7 +7,7 @@ use super::clean_copy::{self, CleanCopy};
 use super::container::Engine;
 use super::copied_tests::GradedTests;
 use super::hidden::HiddenTests;
-use super::{assessment, log, outside_files, program, reference};
+use super::{assessment, log, program, reference};
 use crate::options::Grade;
 use crate::results::record::{Graded, Record, StagePoints, Status};
 use crate::submissions::selection;
@@ -203,7 +203,6 @@ impl<'a> Grader<'a> {
         self.prepare()?;
         let mut notes: Vec<String> = selection::partial_note(&work).into_iter().collect();
         notes.extend(self.graded_tests.remove_from(&mut work));
-        notes.extend(outside_files::note(&work.files));
 
         // Failing to write the files only affects this student, while failing to run ends the
         // command.

@@ -21,6 +21,15 @@ struct Job<'t> {
     is_star: bool,
 }
 
+impl Job<'_> {
+    fn reject(&self, reason: &str) -> TestResult {
+        TestResult {
+            untried: true,
+            ..blank_result(self.test, self.max, Verdict::Failed, reason.to_string())
+        }
+    }
+}
+
 impl StageRunner<'_> {
     /// Runs the stage's tests that match the filter. Star tests are only reported if all the others
     /// pass.
@@ -37,7 +46,10 @@ impl StageRunner<'_> {
             .filter(|job| self.settings.filter.matches(job.test))
             .partition(|job| job.test.extra.is_some());
 
-        let mut tests = self.run_jobs(&stage.target(), built, &jobs)?;
+        let mut tests = match self.settings.rejected.get(&stage.number()) {
+            Some(reason) => jobs.iter().map(|job| job.reject(reason)).collect(),
+            None => self.run_jobs(&stage.target(), built, &jobs)?,
+        };
         let is_star = |test: &mut TestResult| stage.stars.iter().any(|star| star.name == test.name);
         let mut stars: Vec<TestResult> = tests.extract_if(.., is_star).collect();
 
