@@ -100,10 +100,7 @@ pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
         .iter()
         .flat_map(|stage| stage.all().map(move |test| (stage.stage, test)));
     let has_failed = |test: &TestResult| {
-        !matches!(
-            test.verdict,
-            Verdict::Passed | Verdict::Todo | Verdict::NotBuilt
-        )
+        !test.did_not_run() && !matches!(test.verdict, Verdict::Passed | Verdict::Todo)
     };
     tests
         .filter(|(_, test)| has_failed(test))

@@ -40,6 +40,12 @@ impl Outcome {
         self.is_built() && self.result.count(Verdict::Todo) == 0
     }
 
+    /// Returns the reason why no test ran, if the code breaks one of our rules.
+    fn broken_rule(&self) -> Option<&str> {
+        let rejected = self.result.all().find(|test| test.untried)?;
+        Some(&rejected.message)
+    }
+
     fn is_all_todo(&self) -> bool {
         self.result.all().all(|test| test.verdict == Verdict::Todo)
     }
@@ -64,7 +70,7 @@ impl Window<'_> {
                 Some(hunt) => texts::solved() + &texts::story_with_sources(self.workbook, hunt),
                 None => self.recap() + &self.next_steps()?,
             });
-        } else if outcome.is_built() {
+        } else if outcome.is_built() && outcome.broken_rule().is_none() {
             self.show_open_task()?;
         }
         Ok(())
@@ -99,7 +105,9 @@ impl Window<'_> {
         layout.add_prose(Part::Top, &self.summary(outcome)?);
         layout.add_prose(Part::Hints, &self.hints(outcome));
 
-        if !outcome.is_built() {
+        if let Some(reason) = outcome.broken_rule() {
+            layout.add_prose(Part::Verdict, &indented(reason));
+        } else if !outcome.is_built() {
             add_compile_error(layout, outcome);
         } else if outcome.result.all_passed() {
             add_tests(layout, &outcome.result);
