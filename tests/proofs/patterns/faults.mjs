@@ -200,11 +200,11 @@ async function postgres(right, wrong) {
   await until(async () => !(await succeeds(`${psql} -w -U app -c 'SELECT 1'`)));
   const bank = (letter) => moved(`postgres://app@127.0.0.1:5544/bank_${letter}`);
   const login = { BANK_A: bank('a'), BANK_B: bank('b'), PGPASSWORD: PASSWORD };
-  await refused(right('transfer', { ...login, PGPASSWORD: `${PASSWORD}x` }), /password authentication failed[^]*aborted/);
+  await refused(right('transfer', { ...login, PGPASSWORD: `${PASSWORD}x` }), /password authentication failed/);
   await refused(right('transfer', { BANK_A: `pg://app:${PASSWORD}@127.0.0.1/bank_a?sslmode=require` }), /invalid connection string/);
 
   // A transaction of another role does not stop the recovery of ours.
-  await sql("BEGIN; PREPARE TRANSACTION 'six-patterns-a:00000000-0000-4000-8000-000000000001'");
+  await sql("BEGIN; PREPARE TRANSACTION 'six-patterns-a:00000001-0000-4000-8000-000000000001'");
   const killed = right('transfer', login);
   await killed.enter();
   await killed.sees('Enter');
@@ -225,8 +225,57 @@ async function postgres(right, wrong) {
   assert.match(await overtaken.ends(), /another client has finished[^]*balances .20, 170.$/, 'a commit by `recover` is a success');
   await sql('REVOKE INSERT ON six_patterns.decisions FROM app');
   await refused(right('transfer', login), /cannot store a decision[^]*permission denied/);
+  await right('recover').ends();
+  await shell(`for bank in a b; do ${psql} -d bank_$bank -c 'UPDATE six_patterns.account SET balance = 100'; done`);
+  await laggingReplicas(right, user);
+
+  const withoutB = await right('transfer', { BANK_B: moved('postgres://bank@127.0.0.1:5545/bank_b') }).ends(1);
+  assert.match(withoutB, /cannot prepare: cannot use PostgreSQL(?![^]*recover)[^]*aborted$/, 'nothing to recover');
   await server.kill();
-  assert.match(await right('transfer').ends(1), /cannot prepare: cannot use PostgreSQL(?![^]*recover)[^]*aborted$/, 'nothing to recover');
+}
+
+/** The first database, which has the decisions, fails over to a replica that has missed the rest of a transfer. */
+async function laggingReplicas(right, user) {
+  // The program uses the first of these servers that's up.
+  const env = { BANK_A: moved('postgres://bank@127.0.0.1:5545,127.0.0.1:5544/bank_a') };
+  const sql = (text) => shell(`${moved('psql -XAt -h 127.0.0.1 -p 5545 -U bank -d bank_a')} -c "${text}"`);
+  const backup = moved('pg_basebackup -h 127.0.0.1 -p 5544 -U bank --checkpoint fast --no-sync -D target/replica');
+  const replicate = () => new Terminal(`rm -rf target/replica; ${backup}; touch target/replica/standby.signal`, user).ends();
+  async function promote() {
+    const replica = new Terminal(start.split('\n').at(-1).replace('banks', 'replica').replace(moved('5544'), moved('5545')), user);
+    replica.lastSignal = 'SIGQUIT';
+    await replica.sees(/ready to accept read.only connections/);
+    assert.equal(await sql('SELECT pg_promote(true, 300)'), 't');
+    return replica;
+  }
+
+  // The replica has the prepared transaction but not the decision, and the second database has committed.
+  const committed = right('transfer', env);
+  const id = await committed.sees(/[\da-f-]{36}/);
+  await committed.sees('store the decision');
+  await replicate();
+  await committed.ends();
+  let replica = await promote();
+  await refused(right('recover', env), /failover may have lost the decision/);
+  assert.equal(await right('setup', env).ends(), 'balances (100, 110)');
+  await sql(`INSERT INTO six_patterns.decisions VALUES ('${id}', true)`); // the page's repair
+  assert.match(await right('recover', env).ends(), /balances .90, 110.$/);
+
+  const later = right('transfer', env);
+  await later.sees('store the decision');
+  await later.kill();
+  assert.match(await right('recover', env).ends(), /committed: false[^]*balances .90, 110.$/, 'a later transfer needs no repair');
+  await replica.kill();
+
+  // The replica doesn't have the prepared transaction, so the second database must not commit.
+  await replicate();
+  const undecided = right('transfer', env);
+  await undecided.sees('store the decision');
+  replica = await promote();
+  await refused(undecided, /failover may have lost the decision/);
+  assert.equal(await right('setup', env).ends(), 'balances (90, 110)');
+  await replica.kill();
+  await right('recover').ends();
 }
 
 async function consul(right, wrong) {

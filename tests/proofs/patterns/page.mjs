@@ -41,8 +41,9 @@ export function checkExcerpt(lab) {
 }
 
 // Each port of the pages is replaced by a free one. Until `freePorts`, it accepts connections and never answers.
+const PORTS = [2379, 2380, 22379, 22380, 32379, 32380, 5544, 5545, 6379, 6380, 6381, 8300, 8301, 8500, 9092, 9093, 9094, 11211, 11212];
 const silent = new Map();
-for (const port of [2379, 2380, 22379, 22380, 32379, 32380, 5544, 6379, 6380, 6381, 8300, 8301, 8500, 9092, 9093, 9094, 11211, 11212]) {
+for (const port of PORTS) {
   const server = net.createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   silent.set(`${port}`, { server, port: server.address().port });

@@ -74,25 +74,46 @@ impl Database {
         .await
     }
 
+    /// Returns a random ID for a transfer whose decision will be stored in this database. The ID
+    /// starts with the current timeline, so that `decide` can notice a failover.
+    async fn new_id(&self) -> Result<Uuid> {
+        let timeline = self.call(async |client| timeline(&client).await).await?;
+        let random = Uuid::new_v4();
+        let (_, second, third, rest) = random.as_fields();
+        Ok(Uuid::from_fields(timeline, second, third, rest))
+    }
+
     /// Proposes a decision, and returns the one that counts, which is whichever was stored first.
+    /// If this database has failed over since `new_id`, only an existing decision counts, because
+    /// the old primary may have stored one that never reached its replica.
     async fn decide(&self, id: Uuid, commit: bool) -> Result<bool> {
-        let sql = "INSERT INTO six_patterns.decisions VALUES ($1, $2)
+        let sql = "INSERT INTO six_patterns.decisions SELECT $1, $2
+            WHERE $3 OR EXISTS (SELECT FROM six_patterns.decisions WHERE id = $1)
             ON CONFLICT (id) DO UPDATE SET commit = decisions.commit RETURNING commit";
-        let mut connected = false;
+        let mut sent = false;
         let stored = self.call(async |client| {
-            connected = true;
-            Ok(client.query_one(sql, &[&id, &commit]).await?.try_get(0)?)
+            let no_failover = timeline(&client).await? == id.as_fields().0;
+            sent = true;
+            Ok(client.query_opt(sql, &[&id, &commit, &no_failover]).await?)
         });
-        stored.await.map_err(|error| {
+        let row = stored.await.map_err(|error| {
             let answer = error.chain().find_map(|cause| cause.downcast_ref());
             // An ERROR means that the statement was rolled back. A FATAL error or a timeout can
             // happen after it has committed.
-            if connected && answer.and_then(DbError::parsed_severity) != Some(Severity::Error) {
+            if sent && answer.and_then(DbError::parsed_severity) != Some(Severity::Error) {
                 error.context(format!("the outcome of {id} is unknown: run `recover`"))
             } else {
                 error.context(format!("cannot store a decision on {id}: run `recover`"))
             }
-        })
+        })?;
+        let Some(row) = row else {
+            bail!(
+                "a failover may have lost the decision on {id}. Stop every running copy of this \
+                 program, and find out whether a database has committed its part. Then insert \
+                 the ID into six_patterns.decisions, with true if one has and false if none has"
+            );
+        };
+        Ok(row.try_get(0)?)
     }
 
     /// Commits or rolls back the prepared transaction. Returns false if there isn't one.
@@ -117,7 +138,8 @@ impl Database {
             .await
     }
 
-    /// Finishes our prepared transactions. Any that have no decision in `log` are aborted.
+    /// Finishes our prepared transactions. Any that have no decision in `log` are aborted, unless
+    /// `log` has failed over since they began.
     async fn recover(&self, log: &Database) -> Result<()> {
         let sql = "SELECT gid FROM pg_prepared_xacts WHERE database = current_database()";
         let rows = self.call(async |client| Ok(client.query(sql, &[]).await?));
@@ -150,8 +172,17 @@ impl Database {
     }
 }
 
-/// Returns whether the changes were committed. Every call needs a new `id`, even a retry. After an
-/// error or a cancellation, the outcome is unknown. To settle it, call `decide` with `false`.
+/// Returns the server's timeline, a number that goes up when a replica is promoted to primary.
+async fn timeline(client: &Client) -> Result<u32> {
+    // The name of a write-ahead log file starts with its timeline, in hexadecimal.
+    let sql = "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)";
+    let row = client.query_one(sql, &[]).await?;
+    Ok(u32::from_str_radix(row.try_get(0)?, 16)?)
+}
+
+/// Returns whether the changes were committed. Every call needs its own `id` from `log.new_id`,
+/// even a retry. After an error or a cancellation, the outcome is unknown. To settle it, call
+/// `decide` with `false`.
 async fn transfer(log: &Database, id: Uuid, changes: &[(&Database, i64)]) -> Result<bool> {
     let mut commit = true;
     let mut asked = Vec::new(); // the databases that may have prepared
@@ -233,7 +264,7 @@ async fn main() -> Result<()> {
             b.call(create).await?;
         }
         Some("transfer") => {
-            let id = Uuid::new_v4();
+            let id = log.new_id().await?;
             println!("transfer {id}");
             let committed = transfer(log, id, &[(&a, -10), (&b, 10)]).await?;
             ensure!(committed, "the transfer is aborted");
