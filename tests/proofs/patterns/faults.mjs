@@ -5,8 +5,9 @@ import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
+import http2 from 'node:http2';
 import net from 'node:net';
-import { block, blocks, build, buildShortListing, buildWithReplacement, checkExcerpt, checkQuotes, checkShortListing } from './page.mjs';
+import { block, blocks, build, buildShortListing, checkExcerpt, checkQuotes, checkShortListing } from './page.mjs';
 import { checkSpawn, compile, excerpt, freePorts, guard, listed, moved, name, PASSWORD, read } from './page.mjs';
 import { folder, shell, succeeds, Terminal, until } from './terminal.mjs';
 
@@ -31,7 +32,7 @@ async function ourServer(port) {
 }
 
 async function memcached(right, wrong) {
-  await twoServers();
+  await twoServers(right);
   const server = new Terminal(start);
   await listens(11211);
   await lateFill(server, right, wrong);
@@ -49,9 +50,8 @@ async function memcached(right, wrong) {
   await refused(right('get', { MEMCACHED: moved(`app:${PASSWORD}@127.0.0.1:11211`) }), /cannot log in/);
 }
 
-/** With the page's change, clients agree on a key's server, whichever one is first in their list. */
-async function twoServers() {
-  const run = buildWithReplacement();
+/** Clients agree on a key's server, whichever one is first in their list. */
+async function twoServers(run) {
   const servers = [start, start.replace(moved('11211'), moved('11212'))].map((command) => new Terminal(command));
   await Promise.all([listens(11211), listens(11212)]);
   const addresses = [moved('127.0.0.1:11211'), moved('127.0.0.1:11212')];
@@ -61,7 +61,30 @@ async function twoServers() {
     assert.match(await run('get', one).ends(), RegExp(`read the database[^]*the price is ${price}$`));
     assert.equal(await run('get', other).ends(), `the price is ${price}`);
   }
+  await unresolvedName(run);
   for (const server of servers) await server.kill();
+}
+
+/** A server whose name doesn't resolve only takes its own keys with it. */
+async function unresolvedName(run) {
+  // The key's server depends on how the addresses are spelled, so each list has an even chance of either. A name with two dots in a row
+  // fails without a query to a name server.
+  const lists = Array.from({ length: 40 }, (_, n) => `127.0.0.1:${'0'.repeat(n)}${moved('11211')},cache-${n}..invalid:11211`);
+  const [working, broken] = [[], []];
+  for (const MEMCACHED of lists) {
+    const output = await run('get', { MEMCACHED }).ends();
+    assert.match(output, /the price is 40$/);
+    (/cannot use memcached/.test(output) ? broken : working).push({ MEMCACHED });
+  }
+  assert(working.length > 0, 'one name has taken down both servers');
+  assert(broken.length > 0, 'the key has moved to the other server, where it can go stale');
+  await run('set 50', working[0]).ends();
+  assert.match(await run('get', working[0]).ends(), /^read the database[^]*the price is 50$/);
+  assert.match(await run('set 60', broken[0]).ends(1), /may keep a stale value/);
+
+  // Readers' programs only agree with each other if this choice is the same with every version of Rust and of the crates.
+  const names = Array.from({ length: 40 }, (_, n) => `cache-${n}..invalid:11211`);
+  assert.match(await run('get', { MEMCACHED: names.join(',') }).ends(), /cannot use memcached at cache-5\./);
 }
 
 async function lateFill(server, right, wrong) {

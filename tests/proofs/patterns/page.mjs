@@ -71,13 +71,6 @@ export function build(removed) {
   return compile(kept.join('\n'));
 }
 
-/** Builds the program with the change that the page describes as "replace `this` with `that`". */
-export function buildWithReplacement() {
-  const [, before, after] = html.match(/replace\s+<code>(.*?)<\/code>\s+with\s+<code>(.*?)<\/code>/).map(textOf);
-  assert(program.includes(before), `the program lacks ${before}`);
-  return compile(moved(program).replace(before, after));
-}
-
 /** Builds the listing at the top of the page. */
 export const buildShortListing = () => compile(moved(shortListing));
 

@@ -4,10 +4,11 @@
 use anyhow::{Context, Result, bail, ensure};
 use memcache::exp::{AsyncMetaClient, Ttl};
 use std::sync::{Arc, LazyLock};
-use std::{env, io, thread, time::Duration};
+use std::{collections::HashMap, env, io, thread, time::Duration};
 use tokio::time::{sleep, timeout};
 use tokio::{fs, sync::Mutex};
 use tokio_util::sync::CancellationToken;
+use xxhash_rust::xxh3::xxh3_64;
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Must be longer than a load takes, which here includes waiting for you to press Enter.
@@ -20,39 +21,51 @@ static STOP: LazyLock<CancellationToken> = LazyLock::new(CancellationToken::new)
 
 #[derive(Clone)]
 struct Cache {
-    address: String,
-    client: Arc<Mutex<Option<AsyncMetaClient>>>,
+    addresses: Vec<String>,
+    /// Each address gets its own client. We couldn't create a client for all the servers while the
+    /// name of any one of them doesn't resolve.
+    clients: Arc<Mutex<HashMap<String, AsyncMetaClient>>>,
 }
 
 impl Cache {
-    /// Runs a request, and replaces the client after any error. A client only looks up the server's
-    /// name once, and a restarted server may have a new address.
-    async fn call<T, F>(&self, request: impl FnOnce(AsyncMetaClient) -> F) -> Result<T>
+    /// Every client has to pick the same server. The crate's own choice uses `DefaultHasher`, whose
+    /// results may change between Rust versions.
+    fn server_for(&self, key: &str) -> Option<&String> {
+        let score = |address: &&String| xxh3_64(format!("{address}/{key}").as_bytes());
+        self.addresses.iter().max_by_key(score)
+    }
+
+    /// Runs a request on the key's server, and replaces that client after any error. A client only
+    /// looks up the server's name once, and a restarted server may have a new IP address.
+    async fn call<T, F>(&self, key: &str, request: impl FnOnce(AsyncMetaClient) -> F) -> Result<T>
     where
         F: Future<Output = memcache::exp::Result<T>>,
     {
-        let known = self.client.lock().await.clone();
+        let address = self.server_for(key).context("there is no server")?;
+        let known = self.clients.lock().await.get(address).cloned();
         let attempt = async {
             let client = match known {
                 Some(client) => client,
                 None => {
-                    AsyncMetaClient::builder()
+                    let client = AsyncMetaClient::builder()
                         .connect_timeout(Some(CALL_TIMEOUT))
                         .io_timeout(Some(CALL_TIMEOUT))
-                        .connect_async(self.address.as_str())
-                        .await?
+                        .connect_async(address.as_str())
+                        .await?;
+                    let mut clients = self.clients.lock().await;
+                    clients.insert(address.clone(), client.clone());
+                    client
                 }
             };
-            *self.client.lock().await = Some(client.clone());
             anyhow::Ok(request(client).await?)
         };
         // The client's own two timeouts don't cover the name lookup.
         let result = timeout(2 * CALL_TIMEOUT, attempt).await;
         let result = result.unwrap_or_else(|elapsed| Err(elapsed.into()));
         if result.is_err() {
-            *self.client.lock().await = None;
+            self.clients.lock().await.remove(address);
         }
-        result.context("cannot use memcached")
+        result.with_context(|| format!("cannot use memcached at {address}"))
     }
 
     /// Returns the cached value, or calls `load` if there isn't one. `load` needs its own timeout.
@@ -62,7 +75,7 @@ impl Cache {
             async |client: AsyncMetaClient| client.get(key).lease_ttl(LEASE_SECONDS).send().await;
         // If we don't get the lease, we may load the value, but we must not fill the cache.
         for _ in 0..10 {
-            let found = match self.call(get).await {
+            let found = match self.call(key, get).await {
                 Ok(found) => found,
                 Err(error) => {
                     eprintln!("{error:#}");
@@ -91,7 +104,7 @@ impl Cache {
 
     /// Replaces our placeholder with the value. If the load failed, gives the lease back instead.
     async fn fill(&self, key: &str, lease: u64, value: Option<&[u8]>) -> Result<()> {
-        let answer = self.call(async |client| {
+        let answer = self.call(key, async |client| {
             let Some(value) = value else {
                 return client.delete(key).compare_cas(lease).send().await;
             };
@@ -110,7 +123,7 @@ impl Cache {
     async fn invalidate(&self, key: &str) -> Result<()> {
         let delete = async |client: AsyncMetaClient| client.delete(key).send().await;
         for attempt in 1..=3 {
-            match self.call(delete).await {
+            match self.call(key, delete).await {
                 Ok(_) => return Ok(()),
                 Err(error) => eprintln!("attempt {attempt} to delete {key}: {error:#}"),
             }
@@ -157,11 +170,11 @@ fn handle_signals() -> io::Result<()> {
 #[tokio::main]
 async fn main() -> Result<()> {
     handle_signals()?;
-    let address = env::var("MEMCACHED").unwrap_or("127.0.0.1:11211".into());
-    ensure!(!address.contains('@'), "this client cannot log in");
+    let servers = env::var("MEMCACHED").unwrap_or("127.0.0.1:11211".into());
+    ensure!(!servers.contains('@'), "this client cannot log in");
     let cache = Cache {
-        address,
-        client: Arc::default(),
+        addresses: servers.split(',').map(String::from).collect(),
+        clients: Arc::default(),
     };
     let key = "six-patterns:price";
     let args: Vec<String> = env::args().skip(1).collect();
