@@ -505,7 +505,8 @@ super.users=User:ANONYMOUS
     fs.writeFileSync(`${folder}/kcat.conf`, lines.join('\n'));
     return { KAFKA: moved('127.0.0.1:9094'), KCAT_CONFIG: 'kcat.conf' };
   };
-  const reader = right('consume', login());
+  // librdkafka has announced this protocol as its future default.
+  const reader = right('consume', login('group.protocol=consumer'));
   await reader.sees(/offset reset[^]*received order-6/);
   await reader.stops(0, 'SIGINT');
   await refused(right('produce order-7', login()), /order-7 is refused/);

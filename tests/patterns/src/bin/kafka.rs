@@ -126,6 +126,9 @@ where
     let consumer: StreamConsumer = config
         .set("group.id", "six-patterns-billing")
         .set("auto.offset.reset", "earliest")
+        // Only the classic protocol lets a client choose its session timeout, and librdkafka plans
+        // to make another protocol the default.
+        .set("group.protocol", "classic")
         .set("session.timeout.ms", "10000")
         // The client commits the stored offsets every second. By default, it would store a record's
         // offset as soon as it hands us the record, before the work is done.
