@@ -368,6 +368,7 @@ async function etcd(right, wrong) {
   const healthy = () => until(() => succeeds(`${ctl([2379, 22379, 32379])} endpoint health`));
   await healthy();
   await checkShortListing(listing);
+  await learnerFirst(right);
   const [watch, late, compacted] = [right('watch'), right('watch'), right('watch')];
   for (const watcher of [watch, late, compacted]) await watcher.sees('the key is missing');
   late.signal('SIGSTOP');
@@ -410,7 +411,7 @@ async function etcd(right, wrong) {
 
   // The cluster returns with a lower revision, as after a restore.
   await cluster.kill();
-  new Terminal(`rm -r target/etcd\n${start}\nwait`);
+  const restored = new Terminal(`rm -r target/etcd\n${start}\nwait`);
   await healthy();
   await shell(`${put} 7`);
   await watch.sees('limit "7"');
@@ -421,7 +422,8 @@ async function etcd(right, wrong) {
     admin.push(`user add ${user}:${PASSWORD}`, `role add ${user}`, `user grant-role ${user} ${user}`);
     admin.push(`role grant-permission ${user} ${rights} six-patterns/limit`);
   }
-  for (const words of [...admin, 'auth enable']) await shell(`${ctl([22379])} ${words}`);
+  const enableLogins = () => shell([...admin, 'auth enable'].map((words) => `${ctl([22379])} ${words}`).join('\n'));
+  await enableLogins();
   const reader = right('watch', { ETCDCTL_USER: 'reader', ETCDCTL_PASSWORD: PASSWORD });
   await reader.sees('limit "7"');
   await shell('kill -9 $(cat target/etcd/a.pid)');
@@ -429,6 +431,29 @@ async function etcd(right, wrong) {
   await reader.sees('limit "17"');
   await refused(right('raise', { ETCDCTL_USER: `app:${PASSWORD}x` }), /authentication failed/);
   await refused(right('raise', { ETCDCTL_USER: `reader:${PASSWORD}` }), /permission denied/);
+
+  // If the logins use JSON Web Tokens, a change to any role outdates all of them.
+  await restored.kill();
+  fs.writeFileSync(`${folder}/jwt.key`, PASSWORD);
+  new Terminal(`rm -r target/etcd\nexport ETCD_AUTH_TOKEN=jwt,sign-method=HS256,priv-key=${folder}/jwt.key\n${start}\nwait`);
+  await healthy();
+  await enableLogins();
+  const outdated = right('raise', { ETCDCTL_USER: `app:${PASSWORD}` });
+  await outdated.sees('read 0');
+  await shell(`${ctl([22379])} --user root:${PASSWORD} role grant-permission reader read another-key`);
+  assert.match(await outdated.ends(), /revision of auth store is old/);
+  assert.equal(await shell(`${ctl([22379])} --user root:${PASSWORD} get six-patterns/limit --print-value-only`), '10');
+}
+
+/** The program moves on from a learner. This one responds as etcd 3.6 does, whichever version is installed. */
+async function learnerFirst(right) {
+  const FAILED_PRECONDITION = 9;
+  const rejection = { 'grpc-status': FAILED_PRECONDITION, 'grpc-message': 'etcdserver: rpc not supported for learner' };
+  const learner = http2.createServer((_, response) => response.writeHead(200, { 'content-type': 'application/grpc', ...rejection }).end());
+  await once(learner.listen(0, '127.0.0.1'), 'listening');
+  const watch = right('watch', { ETCD: `127.0.0.1:${learner.address().port},${moved('127.0.0.1:2379')}` });
+  await watch.sees(/not supported for learner[^]*the key is missing/);
+  await watch.stops(0);
 }
 
 const java = (words) => shell(moved(`java -cp 'target/kafka/jars/*' ${words}`));

@@ -168,13 +168,15 @@ impl Etcd {
 }
 
 /// Whether every member would reject the call, because of a wrong login, a missing permission or a
-/// bad request.
+/// bad request. `FailedPrecondition` doesn't count, because since etcd 3.6, that's how a member
+/// responds while it's still a learner.
 fn is_refusal(error: &anyhow::Error) -> bool {
-    use Code::{FailedPrecondition, InvalidArgument, PermissionDenied};
     let Some(etcd_client::Error::GRpcStatus(status)) = error.downcast_ref() else {
         return false;
     };
-    [FailedPrecondition, InvalidArgument, PermissionDenied].contains(&status.code())
+    // A change to any user or role outdates a JSON Web Token. The retry logs in again.
+    let token_outdated = status.message() == "etcdserver: revision of auth store is old";
+    [Code::InvalidArgument, Code::PermissionDenied].contains(&status.code()) && !token_outdated
 }
 
 fn show(value: Value) {
