@@ -5,6 +5,7 @@ use crate::support::class::{Class, zip};
 use serde_json::Value;
 use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::time::{Duration, UNIX_EPOCH};
 
 const ROSTER: &str = "Student,ID,Section,Group\nAnn,1,A,\nBo,2,A,\nCy,3,A,Owls\nDi,4,A,Owls\nEd,5,A,\nMia,6,A,\nMia,7,A,\n";
 
@@ -35,9 +36,20 @@ fn arrive(class: &Class, files: &[&str], options: &str) -> Said {
     said
 }
 
-/// Canvas's file as `id=points`, by id.
+/// The grades for a Canvas that hasn't imported any yet, as `id=points`, by id.
 fn grades(class: &Class) -> String {
-    let text = class.copy.read("results/canvas.csv");
+    match class.copy.path("results/canvas-all.csv").exists() {
+        true => grades_in(class, "results/canvas-all.csv"),
+        false => to_import(class),
+    }
+}
+
+fn to_import(class: &Class) -> String {
+    grades_in(class, "results/canvas.csv")
+}
+
+fn grades_in(class: &Class, file: &str) -> String {
+    let text = class.copy.read(file);
     let rows = text
         .lines()
         .skip(2)
@@ -154,16 +166,177 @@ fn results_hold_at_another_path_and_after_an_edit_of_another_lab() {
     assert_eq!(grades(&other), "1=11");
 }
 
+/// Writes `roster` as if it was exported on this day after January 1, 1970.
+fn save_roster(class: &Class, day: u64, text: &str) {
+    class.copy.write("roster", text);
+    let file = fs::File::options()
+        .write(true)
+        .open(class.copy.path("roster"));
+    let time = UNIX_EPOCH + Duration::from_secs(day * 86_400);
+    file.unwrap().set_modified(time).unwrap();
+}
+
+fn export_from_canvas(class: &Class, day: u64, [ann, bo, cy]: [&str; 3]) {
+    let rows = format!("Ann,1,A,{ann}\nBo,2,A,{bo}\nCy,3,A,{cy}\n");
+    let header = "Student,ID,Section,toy (5)\nPoints Possible,,,30\n";
+    save_roster(class, day, &format!("{header}{rows}"));
+}
+
+/// Grades `files`, and then exports their points.
+fn export(class: &Class, files: &[&str], options: &str) -> Said {
+    arrive(class, files, &format!("--roster roster {options}"));
+    arrive(class, &[], options)
+}
+
+/// A class whose first file had 11 points for Ann, 12 for Bo and 0 for Cy.
+fn exported_once(name: &str) -> Class {
+    let class = class(name);
+    export_from_canvas(&class, 1, ["", "", ""]);
+    export(&class, &["ann_1_20_11.pdf", "bo_2_21_12.pdf"], "");
+    assert_eq!(grades(&class), "1=11 2=12 3=0");
+    class
+}
+
 #[test]
-fn the_gradebook_gets_the_rosters_title_and_loses_no_entry_without_a_note() {
+fn a_grade_that_was_entered_by_hand_is_never_exported_again() {
+    let class = exported_once("results_by_hand");
+    export_from_canvas(&class, 2, ["0.00", "7.00", "0.00"]);
+    export(&class, &["cy_3_22_13.pdf"], "")
+        .ends_with(0)
+        .has("without Ann (keeps 0.00, ")
+        .has("without Bo (keeps 7.00, ");
+    assert_eq!(grades(&class), "3=13");
+
+    export_from_canvas(&class, 1, ["", "", ""]);
+    export(&class, &["ann_1_30_21.pdf"], "").has("without Ann (keeps 0.00, ");
+    assert_eq!(grades(&class), "3=13");
+
+    export_from_canvas(&class, 3, ["", "7.00", "13.00"]);
+    arrive(&class, &[], "--roster roster");
+    assert_eq!(to_import(&class), "1=21");
+}
+
+#[test]
+fn an_old_roster_exports_only_what_has_changed() {
+    let class = exported_once("results_old_roster");
+    export(&class, &["bo_2_30_22.pdf"], "").has("import this instead: results/canvas-all.csv");
+    assert_eq!(to_import(&class), "2=22");
+    assert_eq!(grades(&class), "1=11 2=22 3=0");
+
+    // The instructor imported the first file, but not the second.
+    export_from_canvas(&class, 2, ["11.00", "12.00", "0.00"]);
+    arrive(&class, &[], "--roster roster");
+    assert_eq!(to_import(&class), "2=22");
+    assert!(!class.copy.path("results/canvas-all.csv").exists());
+}
+
+#[test]
+fn a_merge_knows_what_was_exported() {
+    let class = exported_once("results_merged_exports");
+    export_from_canvas(&class, 2, ["11.00", "0.00", "0.00"]);
+    fs::rename(class.copy.path("results"), class.copy.path("kept")).unwrap();
+    // The part's own export can't tell that Ann's 11 points are ours.
+    export(&class, &["ann_1_30_21.pdf", "bo_2_31_22.pdf"], "").has("without Ann (keeps 11.00, ");
+
+    let merge = "course merge results --out kept --report canvas";
+    class.copy.lab(merge).has("without Bo (keeps 0.00, ");
+    assert_eq!(grades_in(&class, "kept/canvas.csv"), "1=21");
+
+    export_from_canvas(&class, 3, ["11.00", "0.00", "0.00"]);
+    arrive(&class, &[], "--roster roster --out kept");
+    class
+        .copy
+        .lab("course merge kept --out new --report canvas");
+    assert_eq!(grades_in(&class, "new/canvas-all.csv"), "1=21");
+}
+
+#[test]
+fn the_grades_that_an_earlier_release_exported_are_still_ours() {
+    let class = exported_once("results_old_exports");
+    export(&class, &["ann_1_30_21.pdf"], "");
+    // Release 0.7.1 did not write these fields.
+    let stored = class.copy.read("results/course.json");
+    let mut stored: Value = serde_json::from_str(&stored).unwrap();
+    stored.as_object_mut().unwrap().remove("exports");
+    stored["roster"].as_object_mut().unwrap().remove("saved_at");
+    class.copy.write("results/course.json", &stored.to_string());
+
+    // Ann's second grade was never imported.
+    export_from_canvas(&class, 50_000, ["11.00", "0.00", "0.00"]);
+    export(&class, &["ann_1_40_25.pdf", "cy_3_41_13.pdf"], "").has("without Bo (keeps 0.00, ");
+    assert_eq!(to_import(&class), "1=25 3=13");
+}
+
+#[test]
+fn moodle_gets_dates_that_it_can_read_and_zeros_that_it_stores() {
+    let class = class("results_moodle");
+    let export_from_moodle = |day, [ann, bo, cy]: [&str; 3], date: &str| {
+        let mut text = "ID;Vollständiger Name;S;Bewertung;M;T (a);T (b)\n".to_string();
+        for (student, grade) in [("1;Ann", ann), ("2;Bo", bo), ("3;Cy", cy)] {
+            text += &format!("Teilnehmer/in{student};;{grade};30,00;-;{date}\n");
+        }
+        save_roster(&class, day, &text);
+    };
+    let export_rows = |files: &[&str]| {
+        export(&class, files, "--report moodle");
+        let text = class.copy.read("results/moodle.csv");
+        Vec::from_iter(text.lines().skip(1).map(str::to_string))
+    };
+
+    export_from_moodle(1, ["", "", ""], "-");
+    arrive(&class, &[], "--roster roster --report moodle");
+    let zero = "Teilnehmer/in2,Bo,,,,0.000001,\"Fri, 02 Jan 1970 00:00:00 GMT\"\n";
+    assert!(class.copy.read("results/moodle.csv").contains(zero));
+
+    export_from_moodle(
+        9,
+        ["5,00", "0,00", "0,00"],
+        "Samstag, 3. Januar 1970, 10:00",
+    );
+    arrive(&class, &["Ann_1_assignsubmission_file_11.pdf"], "");
+    arrive(&class, &["Bo_2_assignsubmission_file_12.pdf"], "");
+    arrive(&class, &[], "--roster roster --report moodle").has("without Ann (keeps 5,00, ");
+    let late = "(b)\nTeilnehmer/in2,Bo,,,,12,\"Sat, 10 Jan 1970 00:00:00 GMT\"\n";
+    assert!(class.copy.read("results/moodle.csv").ends_with(late));
+
+    // With the roster's date, Moodle would skip this row because of our own import.
+    let rows = export_rows(&["Bo_2_assignsubmission_file_22.pdf"]);
+    assert!(
+        matches!(&rows[..], [row] if row.contains(",22,") && !row.contains("1970")),
+        "{rows:?}"
+    );
+}
+
+#[test]
+fn one_file_never_has_points_from_two_sets_of_tests() {
+    let class = class("results_two_tests");
+    arrive(&class, &["ann_1_20_11.pdf"], "");
+    class
+        .copy
+        .edit("tests/graded/toy/s1_sum.rs", "== 4", "== 2 + 2");
+    arrive(&class, &["bo_2_21_12.pdf"], "");
+    arrive(&class, &[], "")
+        .ends_with(1)
+        .has("without ann (graded with earlier tests");
+    assert_eq!(grades(&class), "2=12");
+
+    arrive(&class, &["ann_1_20_11.pdf"], "");
+    arrive(&class, &[], "").ends_with(0);
+    assert_eq!(grades(&class), "1=11 2=12");
+}
+
+#[test]
+fn the_gradebook_needs_one_of_the_rosters_titles() {
     let class = class("results_column");
-    let roster =
-        "Student,ID,Section,Lab1.1 (5),Lab11 (6),Week 2 (7)\nAnn,1,A,11.00,9.50,\nBo,2,A,EX,,\n";
+    let roster = "Student,ID,Section,Lab1.1 (5),Lab11 (6),Week 2 (7)\nPoints Possible,,,30,30,30\n\
+        Ann,1,A,11.00,9.50,\nBo,2,A,EX,,\n";
     class.copy.write("roster", roster);
-    arrive(&class, &["ann_1_20_11.pdf"], "--roster roster");
-    arrive(&class, &[], "").has("without Bo (nothing handed in, and excused in a column");
-    arrive(&class, &[], "--assignment Lab11").has("in the gradebook: Ann (9.50 -> 11)");
-    assert_eq!(grades(&class), "1=11 2=0");
+    export(&class, &["ann_1_20_11.pdf", "bo_2_21_12.pdf"], "")
+        .ends_with(1)
+        .has("canvas.csv wasn't written: the roster has no assignment `toy`");
+    assert!(!class.copy.path("results/canvas.csv").exists());
+    arrive(&class, &[], "--assignment Lab11").has("without Ann (keeps 9.50, ");
+    assert_eq!(grades(&class), "2=12");
     assert!(
         !arrive(&class, &[], "--assignment Lab1.1")
             .out
@@ -228,7 +401,7 @@ fn only_a_changed_upload_is_unpacked_again_even_if_it_keeps_its_size_and_time() 
             fs::create_dir_all(file.parent().unwrap()).unwrap();
             fs::write(&file, zip(&[(name, class.skeleton())], false)).unwrap();
             let file = fs::File::options().write(true).open(file).unwrap();
-            file.set_modified(std::time::UNIX_EPOCH).unwrap();
+            file.set_modified(UNIX_EPOCH).unwrap();
         };
         upload("lib.rs");
         class.grade("--no-sandbox").ends_with(0);
@@ -262,7 +435,7 @@ fn results_without_a_stored_roster_keep_its_ids_through_all_later_runs() {
         assert!(
             class
                 .copy
-                .read("results/canvas.csv")
+                .read("results/canvas-all.csv")
                 .ends_with("Ann,1,S1,,A,0\n")
         );
     }
@@ -345,11 +518,30 @@ fn points_are_scaled_to_the_gradebooks_maximum_only_when_asked() {
         let dry = class.grade("--roster export --dry-run");
         dry.has("a perfect score would show up as 30 of 1000");
         arrive(&class, &["ann_1_20_11.pdf"], "--roster export");
-        for (options, wanted) in [("", "1=11"), ("--scale", "1=366.67"), ("", "1=366.67")] {
+        arrive(&class, &[], "--report moodle").ends_with(1);
+        for file in ["results/canvas.csv", "results/moodle.csv"] {
+            assert!(!class.copy.path(file).exists(), "{file}");
+        }
+        for options in ["--scale", ""] {
             arrive(&class, &[], options).has("1000");
-            assert_eq!(grades(&class), wanted);
+            assert_eq!(grades(&class), "1=366.67");
         }
     }
+}
+
+#[test]
+fn a_maximum_with_two_readings_is_not_guessed() {
+    let class = class("results_thousand");
+    let roster = "Student,ID,Section,toy (5)\nPoints Possible,,,\"1,000\"\nAnn,1,A,\n";
+    class.copy.write("roster", roster);
+    class
+        .grade("--roster roster --scale --dry-run")
+        .ends_with(2)
+        .has("`1,000` could mean 1 or 1000 points");
+
+    class.copy.edit("roster", "1,000", "30.000");
+    arrive(&class, &[], "--roster roster").ends_with(0);
+    assert_eq!(grades(&class), "1=0");
 }
 
 #[test]
@@ -357,6 +549,7 @@ fn a_maximum_that_is_no_number_is_not_passed_over() {
     for roster in [
         "Student,ID,Section,toy (5)\nPoints Possible,,,ten\nAnn,1,A,\n",
         "Student,ID,Section,toy (5),toy (6)\nPoints Possible,,,30,9\nAnn,1,A,,\n",
+        "Student,ID,Section,toy (5)\nAnn,1,A,\n",
         "Identifier,Name,Grade,Scale\nParticipant 7,Ann,,\"1\n2\"\n",
     ] {
         let class = class("results_no_number");
@@ -364,6 +557,8 @@ fn a_maximum_that_is_no_number_is_not_passed_over() {
         let dry = class.grade("--roster roster --dry-run");
         dry.has("doesn't give a single maximum");
         class.grade("--roster roster --scale").ends_with(2);
+        arrive(&class, &[], "--roster roster").ends_with(1);
+        assert!(!class.copy.path("results/canvas.csv").exists());
     }
 }
 

@@ -2,10 +2,17 @@
 
 use crate::support::class::Class;
 
+/// Moodle's file without its dates, which depend on when the roster was saved.
+fn without_dates(class: &Class, file: &str) -> String {
+    let text = class.copy.read(&format!("results/{file}"));
+    let undated = |line: &str| format!("{}\n", line.split(",\"").next().unwrap());
+    text.lines().map(undated).collect()
+}
+
 #[test]
 fn canvas_gets_its_own_columns_back() {
     let class = Class::new("roster_canvas");
-    let roster = "Student,ID,SIS User ID,SIS Login ID,Section,Lab 1 (77)\n    Points Possible,,,,,30\n\
+    let roster = "Student,ID,SIS User ID,SIS Login ID,Section,Sums (77)\n    Points Possible,,,,,30\n\
         \"Chen, Mia\",1,S1,mchen,A,\n\"Chen, Mia\",2,S2,mchen2,B,\n=Bo,3,S3,bo,A,\n\"Student, Test\",9,,abc,A,\n";
     class.hand_in("grades.csv", roster);
     class.hand_in("chenmia_1_10_report.pdf", "%PDF");
@@ -21,14 +28,14 @@ fn canvas_gets_its_own_columns_back() {
     class
         .copy
         .lab("course merge results --out all --report canvas --assignment Sums");
-    assert_eq!(class.copy.read("all/canvas.csv"), wanted);
+    assert_eq!(class.copy.read("all/canvas-all.csv"), wanted);
 }
 
 #[test]
 fn moodle_gets_a_grading_worksheet() {
     let class = Class::new("roster_moodle");
-    let roster = "\u{feff}Identifier,\"Full name\",\"Email address\",Status,Grade,\"Last modified (grade)\"\n\
-        \"Participant 101\",\"Mia Chen\",a@example.org,,,-\n\"Participant 102\",\"Mia Chen\",b@example.org,,,-\n";
+    let roster = "\u{feff}Identifier,\"Full name\",\"Email address\",Status,Grade,\"Maximum Grade\",\"Last modified (grade)\"\n\
+        \"Participant 101\",\"Mia Chen\",a@example.org,,,30.00,-\n\"Participant 102\",\"Mia Chen\",b@example.org,,,30.00,-\n";
     class.copy.write("roster.csv", roster);
     class.hand_in(
         "Mia Chen_102_assignsubmission_onlinetext/onlinetext.html",
@@ -38,9 +45,9 @@ fn moodle_gets_a_grading_worksheet() {
         .grade("--no-sandbox --roster roster.csv --report moodle")
         .ends_with(1);
     assert_eq!(
-        class.copy.read("results/moodle.csv"),
+        without_dates(&class, "moodle.csv"),
         "Identifier,Full name,ID number,Username,Email address,Grade,Last modified (grade)\n\
-         Participant 101,Mia Chen,,,a@example.org,0,-\n"
+         Participant 101,Mia Chen,,,a@example.org,0.000001\n"
     );
 }
 
@@ -85,7 +92,7 @@ fn a_name_counts_only_if_one_student_has_it() {
 #[test]
 fn an_excuse_and_points_by_hand_stay_in_the_gradebook() {
     let class = Class::new("roster_excused");
-    let roster = "Student,ID,SIS Login ID,Section,Lab 1 (55),Lab 10 (56)\nAnn,1,a,A,EX,\nBo,2,b,A,,EX\nCy,3,c,A,12.50,\n";
+    let roster = "Student,ID,SIS Login ID,Section,Lab 1 (55),Lab 10 (56)\nPoints Possible,,,,30,30\nAnn,1,a,A,EX,\nBo,2,b,A,,EX\nCy,3,c,A,12.50,\n";
     class.copy.write("roster.csv", roster);
     class.grade("--no-sandbox --roster roster.csv").ends_with(0);
     class
@@ -159,18 +166,14 @@ fn the_id_of_a_moodle_group_is_no_participant() {
     std::fs::create_dir(class.copy.path("late")).unwrap();
     class.copy.write(
         "roster",
-        "Identifier,Full name,Group\nParticipant 11,Ann Lee,Team A\nParticipant 13,Bo Kim,Team B\n",
+        "Identifier,Full name,Group,Maximum Grade\nParticipant 11,Ann Lee,Team A,30\nParticipant 13,Bo Kim,Team B,30\n",
     );
     class
         .copy
         .lab("course grade late toy --no-sandbox --roster roster --report moodle")
         .ends_with(1);
-    assert!(
-        class
-            .copy
-            .read("results/moodle.csv")
-            .ends_with(")\nParticipant 13,Bo Kim,,,,0,\n")
-    );
+    let rows = without_dates(&class, "moodle.csv");
+    assert!(rows.ends_with(")\nParticipant 13,Bo Kim,,,,0.000001\n"));
 }
 
 #[test]
@@ -189,9 +192,9 @@ fn a_worksheet_in_another_language_is_matched_by_id_and_gets_its_words_back() {
             .grade("--no-sandbox --roster roster.csv --report moodle")
             .has("3 students: ");
         assert_eq!(
-            class.copy.read("results/moodle.csv"),
+            without_dates(&class, "moodle.csv"),
             format!(
-                "{id},Full name,ID number,Username,Email address,{grade},T (b)\n{word}9,Bo Kim,,,,0,-\n{word}7,Mia Chen,,,,0,-\n"
+                "{id},Full name,ID number,Username,Email address,{grade},T (b)\n{word}9,Bo Kim,,,,0.000001\n{word}7,Mia Chen,,,,0.000001\n"
             )
         );
     }
@@ -202,11 +205,12 @@ fn a_plain_list_keeps_the_words_and_the_grades_of_an_earlier_worksheet() {
     let class = Class::new("roster_plain_list");
     let worksheet = "ID,Vollständiger Name,S,Bewertung,M,T (a),T (b)\n\
         Teilnehmer/in7,Mia Chen,,12.00,30.00,-,-\nTeilnehmer/in9,Bo Kim,,,30.00,-,-\n";
-    let files = [worksheet, "Name\nMia Chen\nBo Kim\n"].map(|roster| {
+    let list = "Name\nMia Chen\nBo Kim\n";
+    let files = [(worksheet, "moodle.csv"), (list, "moodle-all.csv")].map(|(roster, file)| {
         class.copy.write("list", roster);
         let said = class.grade("--no-sandbox --roster list --report moodle");
         said.ends_with(0).has("without Mia Chen");
-        class.copy.read("results/moodle.csv")
+        class.copy.read(&format!("results/{file}"))
     });
     assert_eq!(files[0], files[1]);
 }
@@ -234,7 +238,8 @@ fn a_placeholder_or_another_students_id_names_no_group() {
 fn points_and_groups_that_were_typed_into_a_spreadsheet_are_understood() {
     for title in ["Sums", "Sums（55）"] {
         let class = Class::new("roster_typed");
-        let rows = "Ann;11;1;\nBo;12;１;\nCy;13;;7,5\nDi;14;#REF!;\nEd;15;#REF!;\n";
+        let rows =
+            "Points Possible;;;30\nAnn;11;1;\nBo;12;１;\nCy;13;;7,5\nDi;14;#REF!;\nEd;15;#REF!;\n";
         class
             .copy
             .write("roster", &format!("Name;ID;Group;{title}\n{rows}"));
@@ -268,11 +273,17 @@ fn a_student_who_has_submitted_gets_no_zero() {
 fn a_github_name_is_remembered_and_is_no_login() {
     let class = Class::new("roster_github");
     class.hand_in("Wizz-87/lib.rs", &class.skeleton());
-    for roster in ["Username (GitHub),Login\n@wizz-87,ann", "Login\nann"] {
+    for (roster, file) in [
+        (
+            "Username (GitHub),Login\n@wizz-87,ann",
+            "results/canvas.csv",
+        ),
+        ("Login\nann", "results/canvas-all.csv"),
+    ] {
         class.copy.write("roster", roster);
         let said = class.grade("--no-sandbox --roster roster --report canvas");
         said.ends_with(0).has("1 student: ");
-        assert!(class.copy.read("results/canvas.csv").ends_with(",ann,,0\n"));
+        assert!(class.copy.read(file).ends_with(",ann,,0\n"));
     }
 }
 

@@ -140,7 +140,7 @@ fn a_merge_adds_to_the_results_of_its_assignment() {
     copy.write("course.toml", COURSE);
     copy.write(
         "roster",
-        "Student,ID,Section,Sums (5)\nAnn,1,A,EX\nBo,2,A,\n",
+        "Student,ID,Section,Sums (5)\nPoints Possible,,,10\nAnn,1,A,EX\nBo,2,A,\n",
     );
     fs::create_dir(copy.path("in")).unwrap();
     let grade = "course grade in week-1 --no-sandbox --out part";

@@ -11,7 +11,7 @@
 //! | `sources/NAME/`, `skeleton/` | [`sources`] |
 //! | `history/NAME/N/` | [`store`] |
 //! | `course.csv` | [`table`] |
-//! | `canvas.csv`, `moodle.csv` | [`gradebook`] |
+//! | `canvas.csv`, `moodle.csv` | [`gradebook`], which asks [`exports`] what may change |
 //! | `canvas-feedback.zip`, `moodle-feedback.zip` | [`feedback_zip`] |
 //!
 //! Results accumulate over several runs. A run finds its students among the existing [`rows`],
@@ -20,6 +20,7 @@
 
 mod autograders;
 pub mod conditions;
+mod exports;
 mod failures;
 mod feedback;
 mod feedback_zip;
@@ -108,6 +109,9 @@ pub struct Course {
     /// whether they're the download of a whole class.
     #[serde(default)]
     pub digests: BTreeSet<String>,
+    /// The grades that were exported so far, for `canvas` and for `moodle`.
+    #[serde(default)]
+    pub exports: BTreeMap<String, exports::Histories>,
 }
 
 impl Course {
@@ -132,6 +136,7 @@ impl Course {
         self.digests.extend(other.digests.iter().cloned());
         self.handed_in.extend(other.handed_in.iter().cloned());
         self.earlier_rosters.extend(other.known_rosters());
+        self.inherit_exports(other);
 
         match (&mut self.roster, &other.roster) {
             (Some(roster), Some(old)) => roster.fill_in_from(old, self.is_group_work),
@@ -314,13 +319,15 @@ impl Course {
     fn read(results: &Path) -> Result<Course, Error> {
         let path = results.join("course.json");
         let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
-        serde_json::from_slice(&bytes).map_err(|error| {
+        let mut course: Course = serde_json::from_slice(&bytes).map_err(|error| {
             Error::Usage(format!(
                 "{} isn't a result from `cargo lab course grade` ({error}). If it's damaged, \
                  delete it and regrade the whole class",
                 path.display()
             ))
-        })
+        })?;
+        course.recover_exports(results)?;
+        Ok(course)
     }
 
     /// Returns the records of all students who have a result so far. Those in `loaded` aren't read

@@ -23,6 +23,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
+use std::time::SystemTime;
 use table::Table;
 use unicode_normalization::UnicodeNormalization;
 use worksheet::Worksheet;
@@ -42,21 +43,36 @@ pub struct Roster {
     /// numbers.
     #[serde(default)]
     pub maxima: BTreeMap<String, String>,
+    /// When the gradebook's latest export that has a student was saved, by the student's first ID.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    saved_at: BTreeMap<String, SystemTime>,
 }
 
 impl Roster {
+    /// Returns true if the file is an export of Canvas's or Moodle's, rather than a plain list.
+    pub fn is_export(&self) -> bool {
+        self.worksheet.is_some() || !self.assignments.is_empty()
+    }
+
+    /// Returns how recent the student's [`Identity::grades`] are, if they come from a gradebook.
+    pub fn saved_at(&self, student: &Identity) -> Option<SystemTime> {
+        self.saved_at.get(student.ids().next()?).copied()
+    }
+
     /// Fills in what this roster lacks from an earlier run's. For example, a fresh export doesn't
     /// have the columns that the instructor added by hand.
     pub fn fill_in_from(&mut self, earlier: &Roster, is_group_work: bool) {
         if self.maxima.is_empty() {
             self.maxima.clone_from(&earlier.maxima);
         }
+        for (id, time) in &earlier.saved_at {
+            self.saved_at.entry(id.clone()).or_insert(*time);
+        }
 
         let lacks_groups =
             is_group_work && self.students.iter().all(|student| student.group.is_empty());
         // A plain list doesn't revoke the labels and the grades of an earlier Moodle worksheet.
-        let is_plain = self.worksheet.is_none() && self.assignments.is_empty();
-        let worksheet = earlier.worksheet.as_ref().filter(|_| is_plain);
+        let worksheet = earlier.worksheet.as_ref().filter(|_| !self.is_export());
 
         let index = Index::for_rosters(&earlier.students);
         for student in &mut self.students {
@@ -86,7 +102,11 @@ impl Roster {
 
     /// Returns a hash of the roster's contents.
     pub fn digest(&self) -> String {
-        let content = serde_json::json!(self).to_string();
+        let timeless = Roster {
+            saved_at: BTreeMap::new(),
+            ..self.clone()
+        };
+        let content = serde_json::json!(timeless).to_string();
         format!("{:032x}", xxh3_128(content.as_bytes()))
     }
 
@@ -162,13 +182,30 @@ pub fn without_assignment_id(title: &str) -> Option<&str> {
     id.parse::<u64>().is_ok().then_some(name.trim_end())
 }
 
-/// Parses a cell such as `7.50`, `7,50` or `1,000.00`. The last separator is always taken for the
-/// decimal point, so `1,000` is 1.
-pub fn parse_number(cell: &str) -> Option<f64> {
+/// Returns the numbers that a cell may mean. There's one for `7.50`, `7,50` or `1,000.00`, and none
+/// for a word. There are two for `1,000`, because gradebooks can show three decimals, and files with
+/// any separator use either decimal mark.
+pub fn readings(cell: &str) -> Vec<f64> {
     let cell: String = cell.nfkc().filter(|c| !" '=\"".contains(*c)).collect();
-    let (integer, decimals) = cell.rsplit_once(['.', ',']).unwrap_or((&cell, ""));
-    let integer = integer.replace(['.', ','], "");
-    format!("{integer}.{decimals}").parse().ok()
+    let (integer, last) = cell.rsplit_once(['.', ',']).unwrap_or((&cell, ""));
+    let digits = integer.replace(['.', ','], "");
+    let with_decimals = format!("{digits}.{last}");
+    let with_thousands = format!("{digits}{last}");
+
+    let marks: Vec<&str> = cell.matches(['.', ',']).collect();
+    let may_be_grouped = last.len() == 3 && !integer.starts_with('0');
+    let spellings = match marks[..] {
+        [_] if may_be_grouped && (1..=3).contains(&integer.len()) => {
+            vec![with_decimals, with_thousands]
+        }
+        [.., a, b] if may_be_grouped && a == b => vec![with_thousands],
+        _ => vec![with_decimals],
+    };
+    spellings.iter().flat_map(|text| text.parse()).collect()
+}
+
+fn is_number(cell: &str) -> bool {
+    !readings(cell).is_empty()
 }
 
 /// Returns true if a gradebook's cell says that the student is excused.
@@ -177,19 +214,29 @@ pub fn is_excuse(cell: &str) -> bool {
 }
 
 pub fn read(path: &Path) -> Result<Roster, Error> {
-    let size = fs::metadata(path).map_err(Error::file("read", path))?.len();
-    let roster = if size > MAX_BYTES {
+    let metadata = fs::metadata(path).map_err(Error::file("read", path))?;
+    let roster = if metadata.len() > MAX_BYTES {
         Err("it is larger than 16 MiB".to_string())
     } else {
         parse(&fs::read(path).map_err(Error::file("read", path))?)
     };
-    roster.map_err(|reason| {
+    let mut roster = roster.map_err(|reason| {
         let reason = style::visible(&reason);
         Error::Usage(format!(
             "cannot use the roster {}: {reason}",
             path.display()
         ))
-    })
+    })?;
+
+    if roster.is_export() {
+        let time = metadata.modified().map_err(Error::file("read", path))?;
+        let ids = roster
+            .students
+            .iter()
+            .filter_map(|student| student.ids().next());
+        roster.saved_at = ids.map(|id| (id.to_string(), time)).collect();
+    }
+    Ok(roster)
 }
 
 fn parse(bytes: &[u8]) -> Result<Roster, String> {
@@ -218,6 +265,7 @@ fn parse(bytes: &[u8]) -> Result<Roster, String> {
             .filter(|title| without_assignment_id(title).is_some())
             .collect(),
         worksheet: table.worksheet,
+        saved_at: BTreeMap::new(),
     })
 }
 
@@ -305,6 +353,24 @@ mod tests {
         let wide: Vec<u8> = plain.encode_utf16().flat_map(u16::to_le_bytes).collect();
         for bytes in [latin, [&[0xff, 0xfe], &wide[..]].concat(), wide] {
             assert_eq!(students(&bytes), expected);
+        }
+    }
+
+    #[test]
+    fn a_number_has_two_readings_only_if_its_mark_may_group_thousands() {
+        for (cell, expected) in [
+            ("1,000", &[1.0, 1000.0][..]),
+            ("30.750", &[30.75, 30750.0]),
+            ("7,50", &[7.5]),
+            ("0.125", &[0.125]),
+            ("1000.000", &[1000.0]),
+            ("1,000.00", &[1000.0]),
+            ("1.000,125", &[1000.125]),
+            ("1,000,000", &[1e6]),
+            ("1\u{a0}000", &[1000.0]),
+            ("ten", &[]),
+        ] {
+            assert_eq!(readings(cell), expected, "{cell}");
         }
     }
 

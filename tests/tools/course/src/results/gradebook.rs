@@ -3,30 +3,84 @@
 //! If the roster is an export of the same gradebook, it tells us the assignment's maximum, who is
 //! excused, and which grades an import would overwrite. Canvas treats an empty cell as a change
 //! (see its `lib/gradebook_importer.rb`), so we omit the whole row of a student whose grade must
-//! stay as it is.
+//! stay as it is. [`exports`](super::exports) decides whose that is.
 
 use super::Course;
+use super::exports::{Action, Entry, Histories};
 use super::feedback::score;
 use super::record::{Record, Status};
 use super::table::escape_formulas;
 use crate::roster::{self, Roster};
 use crate::submissions::Identity;
-use crate::text::folded;
+use crate::text::{folded, listed};
 use lab::error::Error;
 use lab_core::workbook::points::Points;
 use std::collections::BTreeSet;
+use std::time::SystemTime;
 
 /// Gradebooks show points to two decimals.
 const PRECISION: f64 = 0.01;
 
+/// Moodle 5.2 skips a grade of exactly 0 (see its `mod/assign/feedback/offline/locallib.php`). It
+/// stores five decimals, so this number becomes 0 after that check.
+const MOODLE_ZERO: &str = "0.000001";
+
 /// A file to import, and what the instructor should know about it.
+#[derive(Default)]
 pub struct Gradebook {
-    pub csv: Vec<u8>,
+    /// The header, followed by the grades to import.
+    pub rows: Vec<Vec<String>>,
+    /// The grades that only need importing if the instructor skipped an earlier file.
+    pub repeated_rows: Vec<Vec<String>>,
     /// The students who were omitted because they have no ID that this gradebook can use.
     pub without_id: Vec<String>,
     /// The students who were omitted on purpose, as `name (reason)`.
     pub untouched: Vec<String>,
     pub warnings: Vec<String>,
+}
+
+/// The results that can go into one gradebook file.
+pub struct Grades<'a> {
+    records: &'a [Record],
+    /// The students whose points come from other tests than their classmates'.
+    pub outdated: BTreeSet<&'a String>,
+    /// The assignment's maximum, before scaling. It's `None` for an empty class.
+    max: Option<Points>,
+    /// The maximum to scale to.
+    target: Option<f64>,
+}
+
+impl<'a> Grades<'a> {
+    /// Fails with a message for the instructor if the gradebook would misread the points.
+    pub fn new(course: &Course, records: &'a [Record]) -> Result<Grades<'a>, String> {
+        let mut graded: Vec<&Record> = records
+            .iter()
+            .filter(|record| record.has_work() && !record.needs_a_look())
+            .collect();
+        let is_mixed = graded.iter().any(|record| record.tests != graded[0].tests);
+        let tests = course.conditions.id_of_tests(&course.seed_key_id);
+        let outdated = graded
+            .extract_if(.., |record| is_mixed && record.tests != tests)
+            .map(|record| &record.student)
+            .collect();
+
+        // A 0 for handing nothing in is right for any maximum.
+        let mut maxima: BTreeSet<Points> = graded.iter().map(|record| record.max).collect();
+        if maxima.is_empty() {
+            maxima.extend(records.iter().map(|record| record.max).max());
+        }
+        let mut target = None;
+        for max in &maxima {
+            target = target.or(find_target(course, *max)?);
+        }
+
+        Ok(Grades {
+            records,
+            outdated,
+            max: maxima.last().copied(),
+            target,
+        })
+    }
 }
 
 /// The assignment's column in the gradebook, as far as the roster shows it.
@@ -81,84 +135,88 @@ impl<'a> Column<'a> {
         }
     }
 
-    fn cells(&self, identity: &'a Identity) -> impl Iterator<Item = &'a String> {
-        self.keys.iter().filter_map(|key| identity.grades.get(*key))
-    }
-
-    /// Returns the student's existing entry, unless it's empty, a hyphen or 0.
+    /// Returns the student's existing entry, unless it's empty or a hyphen.
     fn entry(&self, identity: &'a Identity) -> Option<&'a String> {
-        self.cells(identity)
-            .find(|cell| !cell.chars().all(|c| "0.,-".contains(c)))
-    }
-
-    /// Returns the reason why the import must not touch the student's entry, if there is one.
-    fn reason_to_skip(&self, record: &Record, identity: &'a Identity) -> Option<&'static str> {
-        let is_excuse = |cell: &String| roster::is_excuse(cell);
-        match record.status {
-            _ if self.cells(identity).any(is_excuse) => Some("excused"),
-            Status::NeedsALook => Some("needs a look"),
-            Status::NothingHandedIn if self.entry(identity).is_some() => {
-                Some("nothing handed in, but the gradebook has an entry")
-            }
-            Status::NothingHandedIn
-                if self.is_missing && identity.grades.values().any(is_excuse) =>
-            {
-                Some("nothing handed in, and excused in a column that may be this assignment's")
-            }
-            _ => None,
-        }
+        self.keys
+            .iter()
+            .filter_map(|key| identity.grades.get(*key))
+            .find(|cell| *cell != "-")
     }
 }
 
-/// Returns the assignment's maximum in the gradebook, if the roster has it.
-pub fn maximum(course: &Course) -> Option<f64> {
+/// Returns the roster's cell with the assignment's maximum, if it has exactly one.
+fn maximum_cell(course: &Course) -> Option<&String> {
     let roster = course.roster.as_ref()?;
     let in_canvas = match Column::find(course, course.column_title()).keys[..] {
         [only] => roster.maxima.get(only),
         _ => None,
     };
-    let in_moodle = roster.maxima.get(&roster.moodle_labels().grade);
-    roster::parse_number(in_moodle.or(in_canvas)?)
+    roster
+        .maxima
+        .get(&roster.moodle_labels().grade)
+        .or(in_canvas)
 }
 
-/// Compares our maximum with the gradebook's. Returns a note if they differ, or if the roster comes
-/// from a gradebook but lacks the maximum. Fails if `--scale` has nothing to scale to.
-pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Error> {
-    let title = course.column_title();
-    let roster = course.roster.as_ref();
-    let is_export =
-        roster.is_some_and(|roster| roster.worksheet.is_some() || !roster.maxima.is_empty());
+/// Returns the assignment's maximum in the gradebook, if the roster leaves no doubt about it.
+pub fn maximum(course: &Course) -> Option<f64> {
+    match roster::readings(maximum_cell(course)?)[..] {
+        [only] => Some(only),
+        _ => None,
+    }
+}
 
-    Ok(match maximum(course) {
-        None | Some(..=0.0) if course.is_scaled => {
-            return Err(Error::Usage(format!(
-                "--scale can't find the maximum for `{title}`. Pass the gradebook's export as \
-                 --roster, and for Canvas, pass the column's title with --assignment"
-            )));
-        }
-        None if Column::find(course, title).is_missing => Some(format!(
-            "the roster has no assignment `{title}`, so its maximum and who is excused are \
-             unknown. If Canvas has the assignment, pass its title with --assignment"
-        )),
-        None if is_export => Some(format!(
-            "the roster doesn't give a single maximum for `{title}`. Check that the gradebook's \
-             maximum is {max} points, or pass a fresh export as --roster"
-        )),
-        None => None,
-        Some(theirs) if (theirs - score(max)).abs() < PRECISION / 2.0 => None,
-        Some(theirs) if course.is_scaled => Some(format!(
-            "the assignment's {max} points are scaled to the gradebook's {theirs}"
-        )),
-        Some(theirs) => Some(format!(
+/// Compares our maximum with the gradebook's, and returns the one to scale to, if any. Fails with a
+/// message for the instructor if the points wouldn't mean the same in the gradebook.
+fn find_target(course: &Course, max: Points) -> Result<Option<f64>, String> {
+    let title = course.column_title();
+    let is_export = course
+        .roster
+        .as_ref()
+        .is_some_and(|roster| roster.is_export() || !roster.maxima.is_empty());
+    let cell = maximum_cell(course).map_or("", String::as_str);
+    let is_ours = |theirs: &f64| (theirs - score(max)).abs() < PRECISION / 2.0;
+
+    match roster::readings(cell)[..] {
+        ref readings if readings.iter().any(is_ours) => Ok(None),
+        [theirs] if course.is_scaled && theirs > 0.0 => Ok(Some(theirs)),
+        [theirs] => Err(format!(
             "the gradebook's maximum differs, so a perfect score would show up as {max} of \
-             {theirs} points. Add --scale, or set that maximum to {max} and export the roster \
-             again"
+             {theirs} points. Set that maximum to {max} and export the roster again{}",
+            if theirs > 0.0 { ", or add --scale" } else { "" }
         )),
-    })
+        [small, large] => Err(format!(
+            "the roster's maximum `{cell}` could mean {small} or {large} points. Replace it with \
+             one of those"
+        )),
+        _ if Column::find(course, title).is_missing => Err(format!(
+            "the roster has no assignment `{title}`, so its maximum and who is excused are \
+             unknown. Pass its title in Canvas with --assignment, or create it there and export \
+             the roster again"
+        )),
+        _ if is_export || course.is_scaled => Err(format!(
+            "the roster doesn't give a single maximum for `{title}`. Pass the gradebook's complete \
+             export as --roster"
+        )),
+        _ => Ok(None),
+    }
+}
+
+/// Returns a note for the start of a run if the points will be scaled, or can't be exported. Fails
+/// if `--scale` has nothing to scale to.
+pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Error> {
+    match find_target(course, max) {
+        Ok(target) => Ok(target.map(|theirs| {
+            format!("the assignment's {max} points are scaled to the gradebook's {theirs}")
+        })),
+        Err(reason) if course.is_scaled => Err(Error::Usage(format!(
+            "--scale can't find the maximum: {reason}"
+        ))),
+        Err(reason) => Ok(Some(format!("the points can't be exported yet: {reason}"))),
+    }
 }
 
 /// Scales `points` out of `max` to `target`, if there is one, rounding to two decimals.
-fn scaled(points: Points, max: Points, target: Option<f64>) -> f64 {
+pub fn scaled(points: Points, max: Points, target: Option<f64>) -> f64 {
     match target.filter(|_| max > Points::default()) {
         Some(target) => (100.0 * target * score(points) / score(max)).round() / 100.0,
         None => score(points),
@@ -185,15 +243,12 @@ fn has_same_id(a: &str, b: &str) -> bool {
 
 /// Builds `canvas.csv`. Canvas expects the first five columns in this order. It finds a student by
 /// any of the three IDs, and the assignment by its title.
-pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
+pub fn canvas(course: &Course, grades: &Grades, histories: &mut Histories) -> Gradebook {
     let title = course.column_title();
-    let target = maximum(course).filter(|_| course.is_scaled);
     let column = Column::find(course, title);
-    let max = records
-        .iter()
-        .map(|record| record.max)
-        .max()
-        .map(|max| scaled(max, max, target).to_string());
+    let max = grades
+        .max
+        .map(|max| scaled(max, max, grades.target).to_string());
 
     let header = [
         vec![
@@ -214,7 +269,7 @@ pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
         ],
     ];
 
-    let mut book = build(course, records, &header, &column, |identity, grade| {
+    let make_row = |identity: &Identity, grade: f64, _| {
         let login = if identity.login.is_empty() {
             &identity.email
         } else {
@@ -227,12 +282,13 @@ pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
             &identity.number,
             login,
             &identity.section,
-            &grade,
+            &grade.to_string(),
         ];
         ids.iter()
             .any(|id| !id.is_empty())
             .then(|| cells.map(String::clone).to_vec())
-    })?;
+    };
+    let mut book = build(course, grades, histories, &header, &column, make_row);
 
     if column.title != title {
         book.warnings.push(format!(
@@ -240,13 +296,13 @@ pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
             column.title
         ));
     }
-    Ok(book)
+    book
 }
 
 /// Builds `moodle.csv`, which works with both of Moodle's imports. Uploading it as a grading
 /// worksheet needs the columns `Identifier`, `Grade` and `Last modified (grade)`. The gradebook's
 /// import lets the instructor choose which column identifies the students.
-pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
+pub fn moodle(course: &Course, grades: &Grades, histories: &mut Histories) -> Gradebook {
     let labels = course
         .roster
         .as_ref()
@@ -269,7 +325,15 @@ pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
         &labels.graded_at,
     ]];
 
-    let mut book = build(course, records, &header, &column, |identity, grade| {
+    let make_row = |identity: &Identity, grade: f64, as_of: Option<SystemTime>| {
+        let grade = if grade == 0.0 {
+            MOODLE_ZERO.to_string()
+        } else {
+            grade.to_string()
+        };
+        // Moodle skips a row if the student's grade was modified after this date. It writes dates in
+        // the instructor's language but only reads English ones, so the roster's is a last resort.
+        let date = as_of.map_or_else(|| identity.graded_at.clone(), httpdate::fmt_http_date);
         let participant = match identity.moodle_id.as_str() {
             "" => String::new(),
             _ if has_groups && unchecked.contains(&identity.name) => String::new(),
@@ -288,12 +352,13 @@ pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
             &identity.login,
             &identity.email,
             &grade,
-            &identity.graded_at,
+            &date,
         ];
         ids.iter()
             .any(|id| !id.is_empty())
             .then(|| cells.map(String::clone).to_vec())
-    })?;
+    };
+    let mut book = build(course, grades, histories, &header, &column, make_row);
 
     if !unchecked.is_empty() {
         book.warnings.push(
@@ -302,7 +367,7 @@ pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
                 .into(),
         );
     }
-    Ok(book)
+    book
 }
 
 /// Returns the names that have a number from Moodle's download, but that no roster confirms as
@@ -348,71 +413,94 @@ fn may_be_group(name: &str) -> bool {
         || words.iter().any(means_group)
 }
 
-fn shows_grade(cell: &str, grade: f64) -> bool {
-    roster::parse_number(cell).is_some_and(|entry| (entry - grade).abs() < PRECISION)
+/// Returns true if a gradebook's `cell` may be its way of writing `grade`.
+pub fn shows_grade(cell: &str, grade: f64) -> bool {
+    roster::readings(cell)
+        .iter()
+        .any(|entry| (entry - grade).abs() < PRECISION)
 }
 
-/// Builds either gradebook. `make_row` takes a student and a grade, and returns the row's cells, or
-/// `None` if the student has no usable ID.
+/// Builds either gradebook, and adds its grades to `histories`. `make_row` takes a student, a grade,
+/// and the time up to which the grade may replace an entry. It returns the row's cells, or `None` if
+/// the student has no usable ID.
 fn build(
     course: &Course,
-    records: &[Record],
+    grades: &Grades,
+    histories: &mut Histories,
     header: &[Vec<&str>],
     column: &Column,
-    make_row: impl Fn(&Identity, String) -> Option<Vec<String>>,
-) -> Result<Gradebook, Error> {
-    let mut rows: Vec<Vec<String>> = header
-        .iter()
-        .map(|cells| cells.iter().map(ToString::to_string).collect())
-        .collect();
-    let mut without_id = Vec::new();
-    let mut untouched = Vec::new();
+    make_row: impl Fn(&Identity, f64, Option<SystemTime>) -> Option<Vec<String>>,
+) -> Gradebook {
+    let mut book = Gradebook {
+        rows: header
+            .iter()
+            .map(|cells| cells.iter().map(ToString::to_string).collect())
+            .collect(),
+        ..Gradebook::default()
+    };
     let mut replaced = Vec::new();
-    let target = maximum(course).filter(|_| course.is_scaled);
-    for record in records {
-        let Some(identity) = course.identities.get(&record.student) else {
-            without_id.push(record.student.clone());
+    for record in grades.records {
+        let student = &record.student;
+        let mut leave_out = |reason: &str| book.untouched.push(format!("{student} ({reason})"));
+        let Some(identity) = course.identities.get(student) else {
+            book.without_id.push(student.clone());
             continue;
         };
-        if let Some(reason) = column.reason_to_skip(record, identity) {
-            untouched.push(format!("{} ({reason})", record.student));
+        if record.status == Status::NeedsALook {
+            leave_out("needs a look");
+            continue;
+        }
+        if grades.outdated.contains(student) {
+            leave_out("graded with earlier tests or options");
             continue;
         }
 
-        let grade = scaled(record.points, record.max, target);
-        if let Some(entry) = column.entry(identity)
-            && !shows_grade(entry, grade)
-        {
-            replaced.push(format!("{} ({entry} -> {grade})", record.student));
+        let grade = scaled(record.points, record.max, grades.target);
+        let roster = course.roster.as_ref();
+        let entry = Entry {
+            cell: column.entry(identity),
+            graded_at: &identity.graded_at,
+            saved_at: roster.and_then(|roster| roster.saved_at(identity)),
+        };
+        let mut history = histories.get(student).cloned().unwrap_or_default();
+        let action = history.export(grade, &entry);
+        let as_of = match action {
+            // Our own import is newer than the roster, and mustn't keep a regrade out.
+            Action::Replace | Action::Repeat if history.is_regraded() => Some(SystemTime::now()),
+            _ => entry.saved_at,
+        };
+        match (action, make_row(identity, grade, as_of)) {
+            (Action::Nothing, _) => {}
+            (Action::Keep(cell), _) if roster::is_excuse(&cell) => leave_out("excused"),
+            (Action::Keep(cell), _) => leave_out(&format!(
+                "keeps {cell}, which may have been entered by hand; clear it to get {grade}"
+            )),
+            (_, None) => {
+                book.without_id.push(student.clone());
+                continue;
+            }
+            (Action::Export, Some(row)) => book.rows.push(row),
+            (Action::Repeat, Some(row)) => book.repeated_rows.push(row),
+            (Action::Replace, Some(row)) => {
+                replaced.push(student);
+                book.rows.push(row);
+            }
         }
-        match make_row(identity, grade.to_string()) {
-            Some(cells) => rows.push(cells),
-            None => without_id.push(record.student.clone()),
-        }
+        histories.insert(student.clone(), history);
     }
-    let csv = to_csv(&rows)
-        .map_err(|error| Error::Environment(format!("cannot write the gradebook: {error}")))?;
 
-    let mut warnings = Vec::new();
-    if let Some(record) = records.first() {
-        warnings.extend(compare_maxima(course, record.max)?);
-    }
     if !replaced.is_empty() {
-        warnings.push(format!(
-            "the import will overwrite different points in the gradebook: {}. Delete the rows for \
-             any points that you changed by hand",
-            replaced.join(", ")
+        book.warnings.push(format!(
+            "the file replaces the grades that were exported for {}. If you've changed one of them \
+             by hand, export the roster again and repeat this run before you import",
+            listed(&replaced)
         ));
     }
-    Ok(Gradebook {
-        csv,
-        without_id,
-        untouched,
-        warnings,
-    })
+    book
 }
 
-fn to_csv(rows: &[Vec<String>]) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
+/// Formats `rows` as a file that's safe to open in a spreadsheet.
+pub fn to_csv(rows: &[Vec<String>]) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
     let mut writer = csv::Writer::from_writer(Vec::new());
     for row in rows {
         writer.write_record(row.iter().map(|cell| match cell.as_str() {

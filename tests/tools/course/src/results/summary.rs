@@ -1,9 +1,10 @@
 //! The last step of both `grade` and `merge`: checks the class as a whole, writes the table and the
 //! gradebooks, and prints a summary.
 
-use super::record::{Record, Status};
+use super::gradebook::{self, Gradebook, Grades};
+use super::record::{self, Record, Status};
 use super::store::Store;
-use super::{Course, failures, feedback_zip, gradebook, sources, table};
+use super::{Course, failures, feedback_zip, sources, table};
 use crate::options::{Output, ReportKind};
 use crate::text::{listed, print_escaped};
 use lab::error::Error;
@@ -13,10 +14,10 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 impl Course {
-    /// Ends a run. Returns true if no row needs a look from the instructor, and no gradebook lacks
-    /// a student's ID.
+    /// Ends a run. Returns true if no row needs a look from the instructor, and nothing keeps a
+    /// grade out of the gradebooks.
     pub fn finish(
-        &self,
+        &mut self,
         store: &Store,
         output: &Output,
         mut records: Vec<Record>,
@@ -47,8 +48,8 @@ impl Course {
         ));
 
         warn_about_stale_gradebooks(output);
-        let has_all_ids = self.write_gradebooks(output, &records)?;
-        Ok(has_all_ids && !records.iter().any(Record::needs_a_look))
+        let is_complete = self.write_gradebooks(output, &records)?;
+        Ok(is_complete && !records.iter().any(Record::needs_a_look))
     }
 
     /// Writes `course.csv`.
@@ -105,38 +106,79 @@ impl Course {
     }
 
     /// Writes each gradebook that `--report` asks for, with its feedback zip. Returns false if a
-    /// student had to be left out for lack of an ID.
-    fn write_gradebooks(&self, output: &Output, records: &[Record]) -> Result<bool, Error> {
-        let mut has_all_ids = true;
+    /// grade can't be exported until the instructor fixes something.
+    fn write_gradebooks(&mut self, output: &Output, records: &[Record]) -> Result<bool, Error> {
+        let mut is_complete = true;
         for kind in &output.reports {
-            let (name, book) = match kind {
-                ReportKind::Canvas => ("canvas.csv", gradebook::canvas(self, records)?),
-                ReportKind::Moodle => ("moodle.csv", gradebook::moodle(self, records)?),
+            let name = match kind {
+                ReportKind::Canvas => "canvas",
+                ReportKind::Moodle => "moodle",
                 ReportKind::Gradescope | ReportKind::Classroom50 => continue,
             };
-            let path = output.dir.join(name);
-            durable::replace(&path, &book.csv)?;
+            let path = output.dir.join(format!("{name}.csv"));
+            let path_of_all = output.dir.join(format!("{name}-all.csv"));
+            // An earlier run's files must not be mistaken for this run's.
+            record::remove_if_exists(&path)?;
+            record::remove_if_exists(&path_of_all)?;
+            feedback_zip::write(self, records, *kind, &output.dir)?;
 
-            style::put(&format!("to import: {}\n", path.display()));
-            for student in &book.untouched {
-                print_escaped(&format!("  without {student}\n"));
-            }
-            for warning in &book.warnings {
-                print_escaped(&format!("note: {warning}\n"));
-            }
+            let grades = match Grades::new(self, records) {
+                Ok(grades) => grades,
+                Err(reason) => {
+                    print_escaped(&format!("{name}.csv wasn't written: {reason}\n"));
+                    is_complete = false;
+                    continue;
+                }
+            };
+            let mut histories = self.exports.remove(name).unwrap_or_default();
+            let book = match kind {
+                ReportKind::Canvas => gradebook::canvas(self, &grades, &mut histories),
+                _ => gradebook::moodle(self, &grades, &mut histories),
+            };
+            self.exports.insert(name.into(), histories);
+            self.write(&output.dir)?;
+
+            write_gradebook(&book, &path, &path_of_all)?;
+            is_complete &= book.without_id.is_empty() && grades.outdated.is_empty();
             if !book.without_id.is_empty() {
-                has_all_ids = false;
                 let names = style::visible(&listed(&book.without_id));
                 style::put(&format!(
-                    "{name} leaves out the students whose ID is unknown: {names}. Grade with a \
+                    "{name}.csv leaves out the students whose ID is unknown: {names}. Grade with a \
                      --roster that has their IDs\n"
                 ));
             }
-
-            feedback_zip::write(self, records, *kind, &output.dir)?;
         }
-        Ok(has_all_ids)
+        Ok(is_complete)
     }
+}
+
+/// Writes the grades to import to `path`, and explains the rows that it lacks. If some are missing
+/// because they were exported before, also writes `path_of_all`, which has those too.
+fn write_gradebook(book: &Gradebook, path: &Path, path_of_all: &Path) -> Result<(), Error> {
+    let write = |path: &Path, rows: &[Vec<String>]| {
+        let csv = gradebook::to_csv(rows)
+            .map_err(|error| Error::Environment(format!("cannot write the gradebook: {error}")))?;
+        durable::replace(path, &csv)
+    };
+
+    write(path, &book.rows)?;
+    style::put(&format!("to import: {}\n", path.display()));
+    for student in &book.untouched {
+        print_escaped(&format!("  without {student}\n"));
+    }
+    if !book.repeated_rows.is_empty() {
+        write(path_of_all, &[&book.rows[..], &book.repeated_rows].concat())?;
+        style::put(&format!(
+            "  without {} that an earlier run exported\n\
+             if you haven't imported that run's file, import this instead: {}\n",
+            style::count(book.repeated_rows.len(), "grade"),
+            path_of_all.display()
+        ));
+    }
+    for warning in &book.warnings {
+        print_escaped(&format!("note: {warning}\n"));
+    }
+    Ok(())
 }
 
 fn warn_about_stale_gradebooks(output: &Output) {

@@ -12,7 +12,7 @@
 //! ```
 
 use super::worksheet::{self, Worksheet};
-use super::{is_excuse, parse_number, without_assignment_id};
+use super::{is_excuse, is_number, without_assignment_id};
 use crate::submissions::Identity;
 use crate::text::folded;
 use std::collections::BTreeMap;
@@ -231,9 +231,7 @@ impl Table {
         for ((title, column), cell) in self.titles.iter().zip(&self.columns).zip(&row.cells) {
             let is_grade = match column {
                 None => {
-                    without_assignment_id(title).is_some()
-                        || is_excuse(cell)
-                        || parse_number(cell).is_some()
+                    without_assignment_id(title).is_some() || is_excuse(cell) || is_number(cell)
                 }
                 Some(column) => *column == Column::Grade,
             };

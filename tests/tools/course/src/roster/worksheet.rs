@@ -8,7 +8,7 @@
 //! Moodle's import expects the translated words (see
 //! `mod/assign/feedback/offline/importgradeslib.php`), so we keep them with the roster.
 
-use super::parse_number;
+use super::is_number;
 use super::table::{Column, Row, Table};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -93,7 +93,7 @@ fn guess_columns(table: &Table) -> [(Column, Option<usize>); 6] {
 
     // A spreadsheet saves `60.00` as `60`, so we first try the last number before the times.
     let maximum = (2..submitted_at.unwrap_or(0))
-        .rfind(|&i| has_only(i, |cell| parse_number(cell).is_some()))
+        .rfind(|&i| has_only(i, is_number))
         .filter(|&i| count_distinct(&cells(table, i)) == 1)
         .or_else(|| (2..width).rfind(|&i| has_only(i, is_decimal)));
 
@@ -169,5 +169,5 @@ fn count_distinct(cells: &[&str]) -> usize {
 
 /// Returns true for a cell such as `60.00` or `60,00`, which is how Moodle writes the maximum.
 fn is_decimal(cell: &str) -> bool {
-    cell.contains(['.', ',']) && parse_number(cell).is_some()
+    cell.contains(['.', ',']) && is_number(cell)
 }
