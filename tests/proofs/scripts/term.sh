@@ -23,9 +23,9 @@ not_said() { if grep -F -- "$1" "$place/said"; then fail "the command said: $1";
 pinned() { sed -n 's/^channel = "\(.*\)"$/\1/p' "$place/$1/rust-toolchain.toml"; }
 # install_pinned FOLDER: rustup may have been told not to install anything on its own
 install_pinned() { (cd "$place/$1" && { cargo --version || rustup toolchain install --no-self-update; }); }
-# expect TABLE FILE
+# expect TABLE FILE: Moodle's dates aren't compared
 expect() {
-  sed -n "/^# $1\$/,/^\$/p" "$given/gradebooks.txt" | sed '1d; /^$/d' | diff - "$2" || fail "$1"
+  sed -n "/^# $1\$/,/^\$/p" "$given/gradebooks.txt" | sed '1d; /^$/d' | diff - <(sed 's/,"[^"]* GMT"$//' "$2") || fail "$1"
   echo "ok      the gradebook of $1"
 }
 # solve STUDENT LAB
@@ -99,7 +99,7 @@ week_1() {
   # The lock stands for another grader.
   flock "$(find target -path '*/course/rpc-1/taken')" cargo lab course grade ../first "${options[@]}" | tee ../said
   grep -q 'Ann .*(as before)' ../said || fail "Ann was graded again"
-  expect "week 1 with the late hand-ins" results-week-1/canvas.csv
+  expect "week 1 in full" results-week-1/canvas-all.csv
 }
 
 github_step() { sed -n "/- name: $1/,/^      - /p" tests/course/github.yml | sed '1,/run: |/d; $d'; }
@@ -179,7 +179,7 @@ week_3() {
   expect "week 3 with the fixed test" results-week-3/moodle.csv
   lab instructor course grade handed-in week-2 --seed-key ../seed.key --out results --report canvas
   [ "$(grep -cF '(as before)' ../said)" -eq 5 ] || fail "a test of rpc has voided results of lock"
-  expect "week 2" results/canvas.csv
+  expect "week 2" results/canvas-all.csv
 }
 
 # time_again CLASS SIZE OPTION...: grades the class twice, and prints the time of the second run

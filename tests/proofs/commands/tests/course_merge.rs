@@ -261,7 +261,7 @@ fn a_merge_refuses_to_choose_between_sections() {
 #[test]
 fn an_old_part_does_not_take_back_a_later_excuse() {
     let class = sections("merge_stale", "Bo,2,B,,", ["", ""]);
-    let merge = || class.copy.lab("course merge a b --report canvas");
+    let merge = || class.copy.lab("course merge a b --report canvas --scale");
     merge().ends_with(0);
     let grade = |part: &str, rows: &str| {
         let roster = format!("Student,ID,Section,Group,toy (5)\n{rows}\n");
