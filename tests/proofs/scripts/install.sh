@@ -240,7 +240,9 @@ handed_out=()
 for commit in "${releases[@]}"; do
   grep -rqs "course handout" "$place/$commit/book/src" || continue
   begin "$place/$commit"
-  said=$(cargo lab course handout "$place/handout-$commit" lock cache 2>&1) || fail "$commit: course handout: $said"
+  # The first release with handouts didn't have this option.
+  yes=$([[ $commit == 1e6562e8* ]] || echo --yes)
+  said=$(cargo lab course handout "$place/handout-$commit" lock cache ${yes:+"$yes"} 2>&1) || fail "$commit: course handout: $said"
   # This is the old release's own message, and its wording depends on the release.
   if said=$(cargo lab update "$new" 2>&1) || [[ $said != *"which is older"* && $said != *"the older release"* ]]; then
     fail "$commit: no refusal to downgrade: $said"
@@ -262,7 +264,7 @@ echo "ok      an instructor's lab of ${releases[-1]:0:8} passes its check after 
 cd "$clone" && rm -rf "$workbook" && new=$workbook
 said=$(runner course rust "$(rustc --version | cut -d ' ' -f 2)" 2>&1) || fail "course rust: $said"
 (cargo --version || rustup toolchain install --no-self-update) >/dev/null
-said=$(runner course handout "$new" lock cache 2>&1) || fail "course handout: $said"
+said=$(runner course handout "$new" lock cache --yes 2>&1) || fail "course handout: $said"
 # Other scripts share the clone, and expect the machine's default Rust there.
 rm rust-toolchain.toml
 in_new_handout() { (cd "$new" && "$@"); }

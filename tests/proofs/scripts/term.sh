@@ -231,7 +231,7 @@ earlier() {
   expect "week 1" ../results/canvas.csv
   local name
   for name in lock cache hash-ring; do
-    lab instructor course handout "../$name" "$name" --stages 1
+    lab instructor course handout "../$name" "$name" --stages 1 --yes
   done
   # The first update brings this release, and the second one compiles its updater in Ann's workbook.
   update ann lock

@@ -91,7 +91,7 @@ of all assignments up to this one, or else the labs that you name.
   --free-hints        hints don't cost points
   --designs           keep the book's descriptions of the reference solutions
   --hunts LAB,LAB     release these labs' hunts and full solutions; for an assignment, set `hunts` in the course file
-  --yes               include the references that the capstone, the finale or the hunts need, without asking
+  --yes               include the references that other labs or the hunts need, without asking
 
 exit     0 done   2 usage   3 environment
 ";
