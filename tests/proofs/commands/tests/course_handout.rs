@@ -14,6 +14,13 @@ fn hand_out(copy: &Copy, to: &str, options: &str) -> Copy {
     Copy { root }
 }
 
+/// Adds a page to the book and to its table of contents.
+fn add_page(copy: &Copy, name: &str, text: &str) {
+    copy.write(&format!("book/src/{name}"), text);
+    let entry = format!("[Page]({name})\n\n# The labs");
+    copy.edit("book/src/SUMMARY.md", "# The labs", &entry);
+}
+
 /// What students get from a fresh workbook, and the workbook.
 fn handed_out(name: &str, options: &str) -> (Copy, Copy) {
     let copy = Copy::of_the_workbook(name);
@@ -38,6 +45,41 @@ fn what_an_instructor_keeps_beside_the_workbook_is_not_handed_out() {
         copy.lab(&format!("course handout {inside} toy"))
             .ends_with(2)
             .has("is inside the workbook");
+    }
+}
+
+#[test]
+fn a_page_brings_its_own_files_but_no_answer_and_no_key() {
+    let copy = Copy::of_the_workbook("handout_included");
+    let shown = ["book/src/my plot.png", "book/src/slides/one.pdf"];
+    let withheld = [
+        "book/src/answer.pdf",
+        "book/src/answer.rs",
+        "book/src/staff.csv",
+        "book/src/week.key",
+        "labs/nasty/src/lib.rs",
+        "tests/graded/toy/hidden/tests.rs",
+        "tests/proofs/labs/toy/second.rs",
+    ];
+    for path in shown.iter().chain(&withheld) {
+        copy.write(path, "// Text.\n");
+    }
+    let mut page = "# Ours\n\n![Plot](my%20plot.png) <a href=\"slides/one.pdf#2\">Slides</a>\n\n\
+        <details><summary>Our solution</summary>\n\n[Proof](answer.pdf)\n\n\
+        {{#include answer.rs}}\n\n</details>\n\n"
+        .to_string();
+    for path in &withheld[3..] {
+        page += &format!("{{{{#include ../../{path}}}}}\n");
+    }
+    add_page(&copy, "ours.md", &page);
+    add_page(&copy, "staff.md", "<!-- authors -->\n\n[Grades](staff.csv)");
+
+    let student = hand_out(&copy, "handout_included_out", "");
+    for path in shown {
+        assert!(student.path(path).exists(), "{path}");
+    }
+    for path in withheld {
+        assert!(!student.path(path).exists(), "{path}");
     }
 }
 
@@ -144,6 +186,8 @@ fn the_references_in_a_simulated_world_are_handed_out_only_after_a_yes() {
         "\nmembers = [\"tests/graded/toy/world\", ",
     );
     copy.write("labs/servers/nasty/README.md", "# A server\n");
+    let link = "[Its server](../../labs/servers/nasty/README.md)";
+    add_page(&copy, "servers.md", link);
     let refused = copy.root.with_file_name("handout_world_refused");
     copy.lab("course handout ../handout_world_refused toy")
         .ends_with(2)
@@ -169,15 +213,52 @@ fn a_handout_asks_before_it_reveals_the_raft_under_the_sharded_bank() {
     assert!(!to.exists());
 }
 
-#[test]
-fn a_reference_that_another_lab_needs_is_no_lab_to_work_on() {
-    let copy = Copy::of_the_workbook("handout_kept");
+/// A workbook whose toy lab is compiled with the reference of `nasty`.
+fn with_dependency(name: &str) -> Copy {
+    let copy = Copy::of_the_workbook(name);
     copy.edit(
         "tests/graded/toy/Cargo.toml",
         "[dev-dependencies]",
         "[dependencies]\nnasty-solution = { path = \"../../../solutions/nasty\" }\n\n[dev-dependencies]",
     );
-    let student = hand_out(&copy, "handout_kept_out", "");
+    copy
+}
+
+#[test]
+fn a_solution_that_is_still_due_is_not_handed_out() {
+    let copy = with_dependency("handout_due");
+    let student = Copy {
+        root: copy.root.with_file_name("handout_due_out"),
+    };
+    let _ = fs::remove_dir_all(&student.root);
+    let handout = |words: &str| copy.lab(&format!("course handout ../handout_due_out {words}"));
+    let plan = |weeks: [&str; 2]| {
+        let text = format!("assignment = [{{ {} }}]", weeks.join(" }, { "));
+        copy.write("course.toml", &text);
+    };
+    let toy = "name = 'sums', lab = 'toy', stages = 1, due = 'May 8'";
+    let nasty = "name = 'first', lab = 'nasty', stages = 1, due = 'May 1'";
+
+    for labs in ["toy nasty", "toy"] {
+        handout(labs).ends_with(2).has("labs: nasty. Add --yes");
+    }
+    for weeks in [[toy, nasty], [&nasty.replace("May 1", "May 8"), toy]] {
+        plan(weeks);
+        handout("sums --yes")
+            .ends_with(2)
+            .has("`nasty`, which is still due in first");
+    }
+    assert!(!student.root.exists());
+
+    plan([nasty, toy]);
+    handout("sums").ends_with(0);
+    assert!(student.path("solutions/nasty/src/lib.rs").exists());
+}
+
+#[test]
+fn a_reference_that_another_lab_needs_is_no_lab_to_work_on() {
+    let copy = with_dependency("handout_kept");
+    let student = hand_out(&copy, "handout_kept_out", "--yes");
     assert!(student.path("solutions/nasty/src/lib.rs").exists());
     let _ = fs::remove_dir_all(student.root.with_file_name("handout_kept_new"));
     student.lab("new ../handout_kept_new").ends_with(0);
@@ -219,7 +300,7 @@ fn no_page_has_a_later_hint_or_a_line_of_a_reference() {
     );
     let page = format!("# Page\n\n> {hint}\n\n```rust\nlet kept = 1;\n  {line}\n```\n");
     copy.write("tests/proofs/notes.md", &page);
-    copy.write("book/src/worked.md", &page);
+    add_page(&copy, "worked.md", &page);
     let student = hand_out(&copy, "handout_spoilers_out", "--hints 1");
     assert!(!student.path("tests/proofs").exists());
     student
@@ -240,7 +321,7 @@ fn a_line_of_a_reference_stays_only_with_a_mark_and_the_check_asks_for_one() {
         format!("<details open><summary>Our solution</summary>\n\n```\n{line}\n```\n\n</details>");
     let unmarked = format!("~~~\n{line}\n~~~\n\n\t{line}\n\n> ```\n> {line} // Why.\n> ```\n");
     let page = format!("{stays}{unmarked}\n{fold}\n");
-    copy.write("book/src/worked.md", &page.replace('\n', "\r\n"));
+    add_page(&copy, "worked.md", &page.replace('\n', "\r\n"));
     let said = copy.lab("check files");
     for number in [6, 9, 12] {
         said.has(&format!("FAILED  spoilers   book/src/worked.md:{number}: "));
@@ -289,9 +370,10 @@ fn text_about_a_reference_is_withheld_unless_the_instructor_asks_for_it() {
     let page = "# Sums\n\nThe task.\n\n<details><summary>Our solution</summary>It folds.</details>\n\n<!-- design -->\n\n\
                 ## Two designs\n\n<!-- /design -->\n\nTry it<!-- reference --> beside ours<!-- /reference -->:\n\n\
                 ```sh\ncargo lab test nasty\ncargo lab solution toy    # the reference\n```\n";
-    copy.write("book/src/sums.md", page);
-    copy.write(
-        "book/src/teaching.md",
+    add_page(&copy, "sums.md", page);
+    add_page(
+        &copy,
+        "teaching.md",
         "# For instructors\r\n\r\n<!-- authors -->\r\n",
     );
     for (options, has_designs) in [("", false), ("--designs", true)] {
@@ -320,7 +402,7 @@ fn the_solution_directive_has_to_be_withheld_and_no_handout_keeps_it() {
         "# Sums\n\n{directive}\n\n<details><summary>Our solution</summary>\n\nIt folds.\n\n\
          {directive}\n\n</details>\n"
     );
-    copy.write("book/src/sums.md", &page.replace('\n', "\r\n"));
+    add_page(&copy, "sums.md", &page.replace('\n', "\r\n"));
 
     let said = copy.lab("check files");
     said.has("FAILED  spoilers   book/src/sums.md:3: this directive shows a reference solution");
@@ -399,13 +481,70 @@ fn real_workbook(name: &str) -> Copy {
 }
 
 #[test]
+fn stray_files_stay_out_of_a_real_handout_and_an_own_lab_goes_in_whole() {
+    let copy = real_workbook("handout_real_strays");
+    copy.lab("course new-lab register").ends_with(0);
+    copy.write("book/src/rpc/README.md", "# Our introduction\n");
+    let solution = copy.read("solutions/rpc/src/server.rs");
+    let listed = [
+        "book/src/exam-answers.md",
+        "solutions/old/src/lib.rs",
+        "solutions/rpc/src/server_ann.rs",
+        "tests/course/class.csv",
+        "tests/graded/register/notes.md",
+        "tests/graded/rpc/hidden-2026/tests.rs",
+    ];
+    let private = [
+        "labs/rpc/solved.zip",
+        "labs/rpc/tests/solved.rs",
+        "tests/course/gradescope/seed.key",
+        "tests/tools/lab/packed/workbook.tar",
+    ];
+    for path in listed.iter().chain(&private) {
+        copy.write(path, &solution);
+    }
+    copy.write("solutions/old/Cargo.toml", "package = { name = 'old' }");
+    // The guide to writing a lab asks for this, and it records the stray files too.
+    copy.lab("check release --write").ends_with(0);
+
+    let to = std::env::temp_dir().join(format!("stray-handout-{}", std::process::id()));
+    let mut command = copy.command("course handout");
+    let said = Said::of(command.arg(&to).args(["rpc", "register"]).output().unwrap());
+    said.ends_with(0);
+    let student = Copy { root: to };
+    for path in listed.iter().chain(&private) {
+        assert!(!student.path(path).exists(), "{path}");
+    }
+    assert!(!student.path("labs/rpc/src/server_ann.rs").exists());
+    for path in listed {
+        said.has(&format!(
+            "left out {}",
+            Path::new(path).components().collect::<PathBuf>().display()
+        ));
+    }
+    assert_eq!(
+        said.out.matches("left out").count(),
+        listed.len() + 1,
+        "{}",
+        said.out
+    );
+    assert_eq!(
+        student.read("book/src/rpc/README.md"),
+        "# Our introduction\n"
+    );
+    fs::remove_dir_all(student.root).unwrap();
+}
+
+#[test]
 fn the_real_chapters_have_their_first_hint_and_no_design() {
     let copy = real_workbook("handout_real_chapters");
     let workbook = Workbook::at(copy.root.clone()).unwrap();
     let labs = Vec::from_iter(workbook.labs.iter().map(|lab| lab.name.as_str()));
     let to = std::env::temp_dir().join(format!("real-handout-{}", std::process::id()));
     let mut command = copy.command("course handout --yes --hints 1");
-    Said::of(command.arg(&to).args(labs).output().unwrap()).ends_with(0);
+    let said = Said::of(command.arg(&to).args(labs).output().unwrap());
+    // If a new file of ours is left out, link to it, or add it to `FOUND_BY_NAME`.
+    assert!(!said.ends_with(0).out.contains("left out"), "{}", said.out);
     let student = Copy { root: to };
     for place in [
         "tests/README.md",

@@ -28,6 +28,11 @@ fn a_handout_has_all_weeks_so_far_and_can_be_handed_in_whole() {
         &copy.read("solutions/toy/src/lib.rs"),
     );
     copy.write("book/src/term.md", "- **Assignment:** `toy` 1-2\r\n");
+    copy.edit(
+        "book/src/SUMMARY.md",
+        "# The labs",
+        "[Term](term.md)\n\n# The labs",
+    );
     let student = hand_out(&copy, "term_file_out", "week-3");
     assert!(!student.read("book/src/term.md").contains("1-2"));
     let list = student.lab("list");

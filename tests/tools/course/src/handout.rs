@@ -10,6 +10,7 @@
 
 mod assigned;
 mod bench;
+mod files;
 mod packages;
 mod pages;
 mod profiles;
@@ -20,6 +21,7 @@ mod withheld;
 use crate::compiler;
 use crate::options::Handout as Options;
 use crate::text::print_escaped;
+use files::Files;
 use lab::archive;
 use lab::command_line::resolved;
 use lab::error::Error;
@@ -31,7 +33,7 @@ use lab_core::workbook::generated::{self, contents};
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::pin::Pin;
 use lab_core::workbook::tables::read_table;
-use lab_core::workbook::{LAB_PARENT_DIRS, LAB_PROOFS, PROOFS, Workbook, checksums};
+use lab_core::workbook::{LAB_PARENT_DIRS, Workbook, checksums};
 use lab_pages::{markdown, marks};
 use packages::Packages;
 use std::collections::BTreeSet;
@@ -44,6 +46,7 @@ const HINTS_PER_STAGE: u8 = 3;
 struct Handout<'w> {
     workbook: &'w Workbook,
     dest: PathBuf,
+    files: Files,
     /// The labs that students work on.
     labs: BTreeSet<String>,
     assignments: Assignments,
@@ -78,18 +81,25 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
     let packages = Packages::read(&workbook.root)?;
     let with_server = packages.references_of_worlds(&labs);
     let with_hunts = assigned::released_hunts(workbook, options, &labs)?;
-    let mut with_reference = packages.references_of(&labs);
-    with_reference.extend(with_server.union(&with_hunts).cloned());
+    let dependencies = packages.references_of(&labs);
+    let needed = &dependencies | &with_server;
+    assigned::check_none_is_due(workbook, options, &needed)?;
+    let with_reference = &needed | &with_hunts;
 
     print_escaped(&assigned::reveal_notes(workbook, options, &with_reference));
     if !options.yes {
-        let mut early_hunts = with_hunts.clone();
-        early_hunts.retain(|lab| assigned::may_be_due(workbook, options, lab));
+        let may_be_due = |lab: &String| assigned::may_be_due(workbook, options, lab);
+        let early_hunts = with_hunts
+            .iter()
+            .filter(|lab| may_be_due(lab))
+            .cloned()
+            .collect();
         let foundations = workbook
             .labs
             .iter()
             .filter(|lab| labs.contains(&lab.name))
             .flat_map(|lab| lab.built_on.clone())
+            .chain(dependencies.into_iter().filter(may_be_due))
             .collect();
         confirm_reveals(&[
             ("the simulated services", &with_server),
@@ -104,6 +114,8 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
         labs,
         assignments,
         pin: compiler::ensure_pin(&workbook.root)?,
+        // This comes after the pin, which may be a new file.
+        files: Files::find(workbook, &packages)?,
         with_reference,
         with_server,
         with_hunts,
@@ -162,9 +174,12 @@ impl Handout<'_> {
 
         // Fix the pages and manifests that refer to something we left out.
         self.write_table_of_contents()?;
-        pages::adapt(&self.workbook.root, dest)?;
+        pages::adapt(self.workbook, dest)?;
         assigned::adapt_schedule(self.workbook, options, &dest.join("book/src/term.md"))?;
-        packages.write(dest, &|dir| !self.includes(&dir.join("Cargo.toml")))?;
+        packages.write(dest, &|dir| {
+            let manifest = dir.join("Cargo.toml");
+            !self.files.used.contains(&manifest) || !self.includes(&manifest)
+        })?;
 
         // Remove the text that gives solutions away.
         let absent: Vec<&str> = self
@@ -181,8 +196,8 @@ impl Handout<'_> {
     }
 
     fn copy_files(&self) -> Result<(), Error> {
-        for file in release_files(&self.workbook.root)? {
-            let relative = file.strip_prefix(&self.workbook.root).unwrap_or(&file);
+        for relative in &self.files.used {
+            let file = self.workbook.root.join(relative);
             if self.includes(relative) && !is_for_authors(&file)? {
                 copy(&file, &self.dest.join(relative))?;
             }
@@ -235,17 +250,24 @@ impl Handout<'_> {
                 "note: it includes the reference solution for `{lab}`, because {reason}\n"
             ));
         }
+        for file in &self.files.stray {
+            // A page may have included it after all.
+            if !self.dest.join(file).exists() {
+                print_escaped(&format!(
+                    "note: left out {}, because no page links to it and no code uses it\n",
+                    file.display()
+                ));
+            }
+        }
     }
 
     fn all_labs(&self) -> impl Iterator<Item = &str> {
         self.workbook.labs.iter().map(|lab| &*lab.name)
     }
 
-    /// Returns true if students get the file at `path`, which is relative to the workbook.
+    /// Returns true if students get the workbook's file at `path`, which is relative to its root.
     fn includes(&self, path: &Path) -> bool {
-        if path.starts_with(PROOFS)
-            || archive::is_hidden_test(path)
-            || path == Path::new(checksums::LAST_RELEASE)
+        if path == Path::new(checksums::LAST_RELEASE)
             || path == Path::new(lab_core::short::FILE)
             || path == Path::new(lab_core::short::PAGE)
         {
@@ -268,13 +290,6 @@ impl Handout<'_> {
             if !self.labs.contains(lab) && LAB_PARENT_DIRS.iter().any(|parent| is_in(parent, lab)) {
                 return false;
             }
-            let graded = Path::new("tests/graded").join(lab);
-            if LAB_PROOFS
-                .iter()
-                .any(|name| path.starts_with(graded.join(name)))
-            {
-                return false;
-            }
         }
         true
     }
@@ -282,18 +297,21 @@ impl Handout<'_> {
     /// Writes the lab's skeleton into `labs`, and also into `solutions` unless the reference stays.
     /// Removes the bugs' diffs and the hints that students don't get.
     fn write_lab(&self, lab: &str, hints: u8) -> Result<(), Error> {
-        let skeletons = skeleton::derive(&self.workbook.solution_folder(lab))?;
-        skeleton::lay(&self.dest.join("labs").join(lab), &skeletons)?;
+        let solution = Path::new("solutions").join(lab);
+        let lay = |dir: &Path, mut sources: skeleton::Sources| {
+            sources.retain(|path, _| self.files.used.contains(&solution.join(path)));
+            skeleton::lay(&self.dest.join(dir), &sources)
+        };
+        let reference = self.workbook.solution_folder(lab);
+        lay(&Path::new("labs").join(lab), skeleton::derive(&reference)?)?;
         if !self.with_reference.contains(lab) {
-            let substitute = skeleton::in_place_of_reference(&self.workbook.solution_folder(lab))?;
-            skeleton::lay(&self.dest.join("solutions").join(lab), &substitute)?;
+            lay(&solution, skeleton::in_place_of_reference(&reference)?)?;
         }
 
         let graded = self.dest.join("tests/graded").join(lab);
         let own_tests = self.dest.join("labs").join(lab).join("tests/mine.rs");
         if graded.join("mine.rs").is_file() {
-            fs::copy(graded.join("mine.rs"), &own_tests)
-                .map_err(Error::file("write", &own_tests))?;
+            copy(&graded.join("mine.rs"), &own_tests)?;
         }
 
         if !self.with_hunts.contains(lab) {
@@ -361,30 +379,6 @@ impl Handout<'_> {
         let text = lines.join("\n") + "\n";
         write_text(&path, &contents::without_empty_warm_up(&text))
     }
-}
-
-/// Lists the files of the release. Anything else in the workbook, such as seed keys, results and
-/// submissions, belongs to the instructor.
-fn release_files(root: &Path) -> Result<Vec<PathBuf>, Error> {
-    let mut paths = vec![
-        root.join(".cargo/config.toml"),
-        root.join(".gitignore"),
-        root.join(archive::LABS_CONFIG),
-    ];
-    let visible = archive::TOP_LEVEL
-        .iter()
-        .filter(|name| !name.starts_with('.'));
-    paths.extend(
-        visible
-            .chain(&archive::EDITOR_SETTINGS)
-            .map(|name| root.join(name)),
-    );
-    paths.retain(|path| path.exists());
-
-    let mut files = checksums::files_below(&paths)?;
-    // Skip mdBook's output.
-    files.retain(|file| !file.starts_with(root.join("book/book")));
-    Ok(files)
 }
 
 /// Copies a file, converting it to Unix line endings. Scripts need them, and so does the code that

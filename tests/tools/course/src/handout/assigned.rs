@@ -7,6 +7,7 @@
 
 use super::{read_text, write_text};
 use crate::options::Handout as Options;
+use crate::syllabus::Assignment;
 use lab::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::assignments::{Assignments, Due};
@@ -112,17 +113,49 @@ pub fn released_hunts(
     Ok(released)
 }
 
+/// Returns true if `assignment` is still open when `current` is handed out: it comes later in the
+/// course file, or has the same deadline.
+fn is_open(assignment: &Assignment, current: &Assignment) -> bool {
+    assignment.position >= current.position
+        || (!current.due.is_empty() && assignment.due == current.due)
+}
+
+/// Fails if the course file says that students still have to submit one of the `needed` references'
+/// labs.
+pub fn check_none_is_due(
+    workbook: &Workbook,
+    options: &Options,
+    needed: &BTreeSet<String>,
+) -> Result<(), Error> {
+    let Some(current) = &options.assignment else {
+        return Ok(());
+    };
+    // An entry that we can't resolve makes `may_be_due` true instead.
+    for assignment in options.syllabus.assignments(workbook).flatten() {
+        if is_open(&assignment, current) && needed.contains(&assignment.lab) {
+            return Err(Error::Usage(format!(
+                "the handout for {} needs our solution to `{}`, which is still due in {name}. In \
+                 the course file, make {name} end before the lab that builds on it starts",
+                current.name,
+                assignment.lab,
+                name = assignment.name
+            )));
+        }
+    }
+    Ok(())
+}
+
 /// Returns true if students may still have to submit a stage of `lab`. Only the course file can
 /// rule that out.
 pub fn may_be_due(workbook: &Workbook, options: &Options, lab: &str) -> bool {
     let Some(current) = &options.assignment else {
         return true;
     };
-    let mut remaining = options
-        .syllabus
-        .assignments(workbook)
-        .skip(current.position);
-    remaining.any(|assignment| assignment.map_or(true, |assignment| assignment.lab == lab))
+    options.syllabus.assignments(workbook).any(|assignment| {
+        assignment.map_or(true, |assignment| {
+            assignment.lab == lab && is_open(&assignment, current)
+        })
+    })
 }
 
 /// Returns a line of warning for each assignment that one of `references` solves.
@@ -147,7 +180,7 @@ pub fn reveal_notes(
 
         let advice = match &options.assignment {
             None => "",
-            Some(current) if assignment.position < current.position => {
+            Some(current) if !is_open(&assignment, current) => {
                 ": its extensions must end before you publish this handout"
             }
             _ => ", which students haven't handed in yet: move it earlier in the course file",

@@ -69,6 +69,10 @@ impl Packages {
         Ok(Packages { manifests })
     }
 
+    pub fn dirs(&self) -> impl Iterator<Item = &PathBuf> {
+        self.manifests.keys()
+    }
+
     /// Returns the labs whose references `labs` depend on.
     pub fn references_of(&self, labs: &BTreeSet<String>) -> BTreeSet<String> {
         self.references_in(labs, "")

@@ -1,22 +1,22 @@
 //! Repairs the pages of a handout (the students' copy of the workbook) that refer to files we left
 //! out.
 //!
-//! If a page includes such a file, we copy the file after all, unless it's part of a solution. A
-//! link to a missing page becomes plain text.
+//! If a page includes such a file, we copy the file after all, unless it's private or part of a
+//! solution. A link to a missing page becomes plain text.
 
 use super::packages::join_normalized;
-use super::{bench, read_text, without_diff, write_text};
+use super::{bench, files, read_text, without_diff, write_text};
 use lab::error::Error;
-use lab_core::workbook::trace_of;
+use lab_core::workbook::{Workbook, trace_of};
 use lab_pages::markdown::{self, includes};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Adapts the pages of the handout at `dest`, which was copied from the workbook at `root`.
-pub fn adapt(root: &Path, dest: &Path) -> Result<(), Error> {
+/// Adapts the pages of the handout at `dest`, which was copied from `workbook`.
+pub fn adapt(workbook: &Workbook, dest: &Path) -> Result<(), Error> {
     let pages = markdown::pages(dest, &["book/src", "labs", "tests"])?;
     // This comes first, because another page may link to one of the copied files.
-    copy_used_files(root, dest, pages.clone())?;
+    copy_used_files(workbook, dest, pages.clone())?;
     for page in pages {
         remove_dead_references(&page, dest)?;
     }
@@ -24,13 +24,18 @@ pub fn adapt(root: &Path, dest: &Path) -> Result<(), Error> {
 }
 
 /// Copies the missing files that the `pending` pages use, and the files that those use in turn.
-fn copy_used_files(root: &Path, dest: &Path, mut pending: Vec<PathBuf>) -> Result<(), Error> {
+fn copy_used_files(
+    workbook: &Workbook,
+    dest: &Path,
+    mut pending: Vec<PathBuf>,
+) -> Result<(), Error> {
     while let Some(page) = pending.pop() {
         let relative = page.strip_prefix(dest).unwrap_or(&page);
         for file in files_used_by(relative, &read_text(&page)?) {
-            let source = root.join(&file);
+            let source = workbook.root.join(&file);
             let target = dest.join(&file);
-            if file.starts_with("solutions") || target.exists() || !source.is_file() {
+            let is_secret = file.starts_with("solutions") || files::is_private(workbook, &file);
+            if is_secret || target.exists() || !source.is_file() {
                 continue;
             }
 
@@ -61,7 +66,7 @@ fn remove_dead_references(page: &Path, dest: &Path) -> Result<(), Error> {
 
 /// Returns the files that a page includes, the traces that it plays, and the measurements that its
 /// commands run. Like `page`, they're relative to the workbook.
-pub fn files_used_by(page: &Path, text: &str) -> Vec<PathBuf> {
+fn files_used_by(page: &Path, text: &str) -> Vec<PathBuf> {
     let dir = page.parent().unwrap_or(page);
     let mut files = Vec::new();
     for include in includes(text) {
@@ -82,6 +87,20 @@ pub fn files_used_by(page: &Path, text: &str) -> Vec<PathBuf> {
         }
     }
     files
+}
+
+/// Returns the files that a page [uses](files_used_by), quotes or links to.
+pub fn files_shown_by(page: &Path, text: &str) -> Vec<PathBuf> {
+    let dir = page.parent().unwrap_or(page);
+    let links = markdown::links(text).into_iter().map(|link| link.target);
+    let attributes = markdown::attributes(text, &["href", "src"]);
+    let quoted = text.lines().filter_map(markdown::directive_file);
+    links
+        .chain(attributes.into_iter().map(|(_, target)| target))
+        .chain(quoted.map(String::from))
+        .map(|target| join_normalized(dir, target.split('#').next().unwrap_or(&target)))
+        .chain(files_used_by(page, text))
+        .collect()
 }
 
 /// Removes each `<details>` element that includes missing lines, such as a bug's diff.

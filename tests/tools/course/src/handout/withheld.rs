@@ -5,7 +5,7 @@
 //! describe that solution, and only stay with `--designs`. Even then, they lose the code that their
 //! `{{#solution …}}` directives show.
 
-use super::pages::files_used_by;
+use super::pages::files_shown_by;
 use super::{read_text, write_text};
 use lab::error::Error;
 use lab_pages::markdown;
@@ -17,8 +17,8 @@ use std::path::Path;
 const LEFT_OUT: &str = "*This copy of the workbook leaves out the description of our solution.*";
 const CODE_LEFT_OUT: &str = "*This copy of the workbook leaves out our code.*";
 
-/// Rewrites the pages of the handout at `dest`, and deletes the traces and diagrams that only the
-/// removed text used.
+/// Rewrites the pages of the handout at `dest`, and deletes the book's files that only the removed
+/// text showed, such as traces and diagrams.
 pub fn remove(dest: &Path, keeps_designs: bool, absent_labs: &[&str]) -> Result<(), Error> {
     let mut used_before = BTreeSet::new();
     let mut still_used = BTreeSet::new();
@@ -35,13 +35,12 @@ pub fn remove(dest: &Path, keeps_designs: bool, absent_labs: &[&str]) -> Result<
         }
 
         let relative = page.strip_prefix(dest).unwrap_or(&page);
-        used_before.extend(files_used_by(relative, &text));
-        still_used.extend(files_used_by(relative, &changed));
+        used_before.extend(files_shown_by(relative, &text));
+        still_used.extend(files_shown_by(relative, &changed));
     }
 
     for file in used_before.difference(&still_used) {
-        let extension = file.extension().unwrap_or_default();
-        if file.starts_with("book/src") && (extension == "json" || extension == "svg") {
+        if file.starts_with("book/src") && dest.join(file).is_file() {
             let file = dest.join(file);
             fs::remove_file(&file).map_err(Error::file("remove", &file))?;
         }
