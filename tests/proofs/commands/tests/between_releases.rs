@@ -360,6 +360,8 @@ fn a_checkout_with_crlf_gives_the_same_handout() {
     append(&main, "Cargo.toml", "[workspace.lints.rust]");
     main.write("tests/course/setup.sh", "#!/bin/sh\n");
     main.write("tests/binary", "\0\r\n");
+    let links = "[One](../../../tests/course/setup.sh) [Two](../../../tests/binary)";
+    append(&main, "book/src/toy/README.md", links);
     main.commit("Add");
     let windows = beside(&main, "between_crlf");
     git(
