@@ -89,7 +89,13 @@ pub struct ShownHint {
 
 /// Returns the number of the next hint, or of the last one that the course allows.
 pub fn next_level(progress: &Progress, lab: &Lab, stage: &Stage) -> u8 {
-    (progress.stage(&lab.name, stage.number()).hints_used + 1).min(rules().most)
+    (progress.stage(&lab.name, stage.number()).hints_used + 1).min(last_level(stage))
+}
+
+/// Returns how many hints the stage has. A handout blanks the ones that students don't get.
+fn last_level(stage: &Stage) -> u8 {
+    let hints = stage.hints().iter().filter(|hint| !hint.is_empty());
+    (hints.count() as u8).max(1).min(rules().most)
 }
 
 /// Describes what hint `level` would cost, or returns `None` if it costs nothing more.
@@ -151,7 +157,8 @@ pub fn reveal(
         hints,
         hints_used: used,
         percent_left: percent_after_hints(used),
-        next_percent_left: (!done && level < rules().most).then(|| percent_after_hints(level + 1)),
+        next_percent_left: (!done && level < last_level(stage))
+            .then(|| percent_after_hints(level + 1)),
         solution_offer: match level {
             LAST_LEVEL if !done => take::solution_offer(workbook, lab, stage)?,
             _ => String::new(),

@@ -67,6 +67,8 @@ pub struct Lab {
     /// confirmation before it reveals them.
     #[serde(default)]
     pub built_on: Vec<String>,
+    /// The most hints that a handout has for each stage, if the later ones give the answers away.
+    pub handout_hints: Option<u8>,
     /// The declared total, which `cargo lab check` compares with the sum of the stages.
     #[serde(rename = "points")]
     stated_points: Spanned<Points>,
