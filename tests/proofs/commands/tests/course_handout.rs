@@ -292,6 +292,21 @@ fn a_course_has_its_own_rules_for_hints() {
 }
 
 #[test]
+fn a_lab_keeps_the_hints_that_give_its_answers_out_of_every_handout() {
+    let copy = Copy::of_the_workbook("handout_lab_hints");
+    let manifest = "tests/graded/toy/lab.toml";
+    copy.edit(manifest, "order = 1", "order = 1\nhandout_hints = 2");
+    let student = hand_out(&copy, "handout_lab_hints_out", "--free-hints");
+    assert!(!student.read(manifest).contains("It is the plus sign."));
+    student.lab("hint toy 1").has("Add them.");
+    for _ in 0..2 {
+        student
+            .lab("hint toy 1")
+            .has("There is an operator for it.");
+    }
+}
+
+#[test]
 fn no_page_has_a_later_hint_or_a_line_of_a_reference() {
     let copy = Copy::of_the_workbook("handout_spoilers");
     let (hint, line) = (
@@ -578,12 +593,14 @@ fn the_real_chapters_have_their_first_hint_and_no_design() {
 }
 
 #[test]
-fn the_weeks_problems_have_no_answers_even_with_the_designs() {
+fn the_weeks_problems_and_the_boards_have_no_answers_even_with_the_designs() {
     let copy = real_workbook("handout_real_weeks");
     let to = std::env::temp_dir().join(format!("term-handout-{}", std::process::id()));
     let mut command = copy.command("course handout --designs");
-    Said::of(command.arg(&to).arg("lock").output().unwrap()).ends_with(0);
+    Said::of(command.arg(&to).arg("testing").output().unwrap()).ends_with(0);
     let student = Copy { root: to };
+    let hints = student.read("tests/graded/testing/lab.toml");
+    assert!(!hints.contains("Board 1 needs"), "{hints}");
     let term = student.read("book/src/term.md");
     assert!(term.contains("**12.3 "), "{term}");
     for answer in ["details>", "<!-- checked"] {

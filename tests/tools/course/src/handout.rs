@@ -130,6 +130,13 @@ pub fn references_of(workbook: &Workbook, lab: &str) -> Result<BTreeSet<String>,
     Ok(&packages.references_of(&labs) | &packages.references_of_worlds(&labs))
 }
 
+/// Returns how many of each stage's hints students get.
+fn max_hints(lab: &Lab, options: &Options) -> u8 {
+    options
+        .hints
+        .min(lab.handout_hints.unwrap_or(HINTS_PER_STAGE))
+}
+
 /// Asks before revealing solutions that the instructor may still want to assign. Each of `parts`
 /// names a part of the handout, and the labs that it reveals.
 fn confirm_reveals(parts: &[(&str, &BTreeSet<String>)]) -> Result<(), Error> {
@@ -162,7 +169,7 @@ impl Handout<'_> {
         let dest = &self.dest;
         self.copy_files()?;
         for lab in &self.labs {
-            self.write_lab(lab, options.hints)?;
+            self.write_lab(lab, max_hints(self.workbook.lab(lab)?, options))?;
         }
         write_text(
             &dest.join(checksums::HANDED_OUT),
@@ -187,7 +194,7 @@ impl Handout<'_> {
             .filter(|lab| !self.labs.contains(*lab))
             .collect();
         withheld::remove(dest, options.designs, &absent)?;
-        spoilers::remove(self.workbook, dest, &self.with_reference, options.hints)?;
+        spoilers::remove(self.workbook, dest, &self.with_reference, options)?;
 
         self.write_readme()?;
         self.write_generated_files()?;

@@ -5,7 +5,7 @@
 //! solution's line can be exempted with `<!-- may stay -->`. On our own pages,
 //! `cargo lab check files` only allows other such lines in text that's marked as a solution.
 
-use super::{read_text, write_text};
+use super::{Options, max_hints, read_text, write_text};
 use lab::error::Error;
 use lab::style;
 use lab_core::workbook::Workbook;
@@ -19,18 +19,18 @@ const LEFT_OUT: &str = "// Left out in this copy of the workbook.";
 const MIN_HINT_BYTES: usize = 20;
 
 /// Removes the spoilers from the handout at `dest`, and prints what it removed. Students get the
-/// solutions of the labs in `with_reference`, and the first `max_hints` hints of each stage.
+/// solutions of the labs in `with_reference`, and the first [`max_hints`] hints of each stage.
 pub fn remove(
     workbook: &Workbook,
     dest: &Path,
     with_reference: &BTreeSet<String>,
-    max_hints: u8,
+    options: &Options,
 ) -> Result<(), Error> {
     let mut secret_lines = BTreeSet::new();
     let mut later_hints = Vec::new();
     for lab in &workbook.labs {
         for stage in &lab.stages {
-            later_hints.extend(stage.hints().iter().skip(max_hints.into()));
+            later_hints.extend(stage.hints().iter().skip(max_hints(lab, options).into()));
         }
         if !with_reference.contains(&lab.name) {
             secret_lines.extend(reference_lines(&workbook.solution_folder(&lab.name))?);
