@@ -188,6 +188,9 @@ fn find_target(course: &Course, max: Points) -> Result<Option<f64>, String> {
             "the roster's maximum `{cell}` could mean {small} or {large} points. Replace it with \
              one of those"
         )),
+        _ if !cell.is_empty() => Err(format!(
+            "the roster doesn't give a single maximum for `{title}`: {cell:?} isn't a number"
+        )),
         _ if Column::find(course, title).is_missing => Err(format!(
             "the roster has no assignment `{title}`, so its maximum and who is excused are \
              unknown. Pass its title in Canvas with --assignment, or create it there and export \
