@@ -183,8 +183,8 @@ pub fn without_assignment_id(title: &str) -> Option<&str> {
 }
 
 /// Returns the numbers that a cell may mean. There's one for `7.50`, `7,50` or `1,000.00`, and none
-/// for a word. There are two for `1,000`, because gradebooks can show three decimals, and files with
-/// any separator use either decimal mark.
+/// for a word. There are two for `1,000`, because gradebooks can show three decimals, and files
+/// with any separator use either decimal mark.
 pub fn readings(cell: &str) -> Vec<f64> {
     let cell: String = cell.nfkc().filter(|c| !" '=\"".contains(*c)).collect();
     let (integer, last) = cell.rsplit_once(['.', ',']).unwrap_or((&cell, ""));

@@ -1,8 +1,9 @@
 //! Tells the workbook's files from the other things that an instructor keeps among them.
 //!
-//! A file belongs to the workbook if the previous release had it, or if the workbook uses it: a page
-//! links to it, a `mod` declares it, a string names it, or a tool finds it by its name. That covers
-//! both our newer files and an instructor's own labs and pages, but not `tests/course/class.csv`.
+//! A file belongs to the workbook if the previous release had it, or if the workbook uses it: a
+//! page links to it, a `mod` declares it, a string names it, or a tool finds it by its name. That
+//! covers both our newer files and an instructor's own labs and pages, but not
+//! `tests/course/class.csv`.
 //!
 //! We can't go by git or by the current list of checksums. A download between releases has neither,
 //! and `git add` and `cargo lab check release --write` both pick up stray files.
@@ -124,8 +125,8 @@ pub fn is_private(workbook: &Workbook, path: &Path) -> bool {
         || workbook.labs.iter().any(|lab| is_solution(&lab.name))
 }
 
-/// Lists the files in the workbook's own directories. Anything else in its root, such as results and
-/// submissions, belongs to the instructor.
+/// Lists the files in the workbook's own directories. Anything else in its root, such as results
+/// and submissions, belongs to the instructor.
 fn candidates(root: &Path) -> Result<Vec<PathBuf>, Error> {
     let visible = archive::TOP_LEVEL
         .iter()

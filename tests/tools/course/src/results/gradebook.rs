@@ -334,8 +334,9 @@ pub fn moodle(course: &Course, grades: &Grades, histories: &mut Histories) -> Gr
         } else {
             grade.to_string()
         };
-        // Moodle skips a row if the student's grade was modified after this date. It writes dates in
-        // the instructor's language but only reads English ones, so the roster's is a last resort.
+        // Moodle skips a row if the student's grade was modified after this date. It writes dates
+        // in the instructor's language but only reads English ones, so the roster's is a last
+        // resort.
         let date = as_of.map_or_else(|| identity.graded_at.clone(), httpdate::fmt_http_date);
         let participant = match identity.moodle_id.as_str() {
             "" => String::new(),
@@ -423,9 +424,9 @@ pub fn shows_grade(cell: &str, grade: f64) -> bool {
         .any(|entry| (entry - grade).abs() < PRECISION)
 }
 
-/// Builds either gradebook, and adds its grades to `histories`. `make_row` takes a student, a grade,
-/// and the time up to which the grade may replace an entry. It returns the row's cells, or `None` if
-/// the student has no usable ID.
+/// Builds either gradebook, and adds its grades to `histories`. `make_row` takes a student, a
+/// grade, and the time up to which the grade may replace an entry. It returns the row's cells, or
+/// `None` if the student has no usable ID.
 fn build(
     course: &Course,
     grades: &Grades,
