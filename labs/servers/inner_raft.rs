@@ -3,6 +3,9 @@
 //! Each of them includes this file as a module. It can't be part of the Raft lab, because
 //! `raft-server` also has to compile with a learner's copy of that lab from an earlier release.
 
+#[path = "admission.rs"]
+pub mod admission;
+
 use dist_raft::Msg;
 
 /// The directory for Raft's files, relative to the node's data directory.

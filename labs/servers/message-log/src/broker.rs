@@ -13,7 +13,7 @@
 //! | `broker/waiting.rs` | the queue of commands, and its limits |
 //! | `broker/founding.rs` | agreeing on the cluster's ID |
 //! | `broker/groups.rs` | the group coordinator |
-//! | `broker/replaced.rs` | catching up a broker that lost its disk |
+//! | `broker/replaced.rs` | catching up a broker that lost part of its log |
 
 mod asks;
 mod commands;
@@ -25,8 +25,10 @@ mod replaced;
 mod waiting;
 
 pub use asks::{Answer, Ask, Clock, Msg};
+pub use inner_raft::admission;
 
 use crate::cluster::{Command, Outcome, Place, State};
+use admission::Admission;
 use commands::InFlight;
 use dist_message_log::{Msg as ReplicaMsg, PartitionEpoch, TopicPartition};
 use dist_raft::{Index, Op, Raft, Ret};
@@ -42,7 +44,12 @@ use waiting::CommandQueue;
 pub const LOGS: Addr = Addr(0);
 
 /// The files that a broker of any release keeps in its own directory.
-pub const FILES: &[&str] = &[inner_raft::VOTE, inner_raft::LOG, inner_raft::SNAPSHOT];
+pub const FILES: &[&str] = &[
+    inner_raft::VOTE,
+    inner_raft::LOG,
+    inner_raft::SNAPSHOT,
+    admission::FILE,
+];
 
 /// How often a broker sends a heartbeat and checks its timeouts.
 const TICK: Duration = Duration::from_millis(100);
@@ -77,6 +84,7 @@ pub struct BrokerConfig {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Broker {
     raft: Raft,
+    pub(crate) admission: Admission,
     /// The events from Raft that we haven't handled yet.
     inbox: VecDeque<Ret>,
     controller: Option<Addr>,
@@ -130,8 +138,10 @@ impl Node for Broker {
     type View = ();
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
+        let raft = cx.scope_boot(&RAFT);
         let mut broker = Broker {
-            raft: cx.scope_boot(&RAFT),
+            admission: Admission::boot(cx, &raft, cx.cfg().raft.initial.voters.clone()),
+            raft,
             inbox: VecDeque::new(),
             controller: None,
             is_controller: false,
@@ -155,6 +165,7 @@ impl Node for Broker {
             next_member: cx.wall().as_unix_micros().unsigned_abs(),
         };
 
+        broker.admission.tick(cx);
         broker.with_raft(cx, |raft, cx| raft.on_op(cx, WATCH, Op::Watch));
         cx.set_timer(Clock::Tick, TICK);
         broker.finish_step(cx);
@@ -163,11 +174,16 @@ impl Node for Broker {
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         match msg {
-            Msg::Raft(msg) => {
+            Msg::Raft(msg) if self.admission.admit_message(cx, from, &msg) => {
                 if self.has_lost_entries(cx, from, &msg) {
                     self.hand_over(cx, from);
                 }
                 self.with_raft(cx, |raft, cx| raft.on_message(cx, from, msg));
+            }
+            Msg::Admission(msg) => {
+                if let Some(msg) = self.admission.on_message(cx, &self.raft, from, msg) {
+                    self.with_raft(cx, |raft, cx| raft.on_message(cx, from, msg));
+                }
             }
             Msg::Propose(envelope) if self.is_controller => {
                 // This counts as a heartbeat. A broker that's registering again may have been
@@ -186,6 +202,9 @@ impl Node for Broker {
 
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Clock) {
         match timer {
+            Clock::Raft(timer) if self.admission.blocks_timer(&self.raft, cx.now(), &timer) => {
+                self.with_raft(cx, admission::postpone_election);
+            }
             Clock::Raft(timer) => self.with_raft(cx, |raft, cx| raft.on_timer(cx, timer)),
             Clock::Group(name) => {
                 let answers = self
@@ -196,6 +215,7 @@ impl Node for Broker {
             }
             Clock::Tick => {
                 cx.set_timer(Clock::Tick, TICK);
+                self.admission.tick(cx);
                 match self.controller {
                     _ if self.is_controller => self.expire_sessions(cx),
                     Some(leader) => cx.send(leader, Msg::Heartbeat),

@@ -30,8 +30,9 @@ usage: log-server [--listen HOST:PORT] [--data DIR] [--fsync]
   --id N              this broker's number in --peers
   --peers 1=…,2=…     the addresses that a cluster's brokers use to reach each other; this broker
                       listens on its own entry. A cluster needs --data, and works as long as more
-                      than half of its brokers are up. Its first start needs empty directories.
-                      You can't add or remove brokers later, only change their addresses
+                      than half of its brokers are up. A broker with a new directory waits until
+                      all the others have answered it. You can't add or remove brokers later,
+                      only change their addresses
 
 Each client needs an open file, and so does each partition that is written to. For 1,000 or
 more, raise the limit (`ulimit -n`).
@@ -123,7 +124,8 @@ async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
     let quorum_note = match brokers {
         0 | 1 => String::new(),
         _ => format!(
-            "; it responds once {} of {brokers} brokers are running",
+            "; it needs {} of {brokers} brokers to be running, and all of them if its directory \
+             is new",
             brokers / 2 + 1
         ),
     };

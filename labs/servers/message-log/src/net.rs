@@ -21,6 +21,7 @@ mod connection;
 mod fetches;
 
 use crate::api::{Ends, Host};
+use crate::broker::admission::explain_wait;
 use crate::broker::{Ask, Broker, BrokerConfig, FILES, LOGS, Msg};
 use crate::cluster::Place;
 use crate::logs::{BROKER_FOLDER, CONTROLLER, Logs, LogsConfig, claim, is_intact, note_boot};
@@ -252,6 +253,8 @@ impl Server {
         let route = route_to_logs(logs.clone(), Rc::clone(&fetches));
         let broker = Shell::boot_with_files(shell, node, [(LOGS, route)], FILES)?;
         broker.refuse_strangers("log-server", config.data.as_deref());
+        let wait = explain_wait::<Broker>("log-server", broker.clone(), |node| &node.admission);
+        tokio::task::spawn_local(wait);
         tokio::task::spawn_local(carry(outgoing, fetches, logs.clone(), broker.clone()));
 
         let shared = Rc::new(Shared {

@@ -42,7 +42,8 @@ usage: raft-server --id N --peers 1=HOST:PORT,2=HOST:PORT,… --data DIR
   --id N              this member's number in --peers
   --peers 1=…,2=…     the addresses that the members use to reach each other. This member listens
                       on its own entry. There are no passwords, so anyone who can reach these
-                      addresses can use them. To add members later, see --join
+                      addresses can use them. A member with a new directory waits until all the
+                      others have answered it. To add members later, see --join
   --data DIR          the directory for this member's log. Acknowledged writes are on disk
   --listen HOST:PORT  the address for clients (default 127.0.0.1:2379): etcd's API, and the
                       pages /health, /version and /metrics

@@ -46,6 +46,7 @@ use super::request::{Header, Op, Ret};
 use super::store::Store;
 use asks::Queries;
 use dist_raft::{Index, Raft, Term, View};
+use inner_raft::admission::{self, Admission};
 use lessor::Lessor;
 use members::ClusterWatch;
 use node::shell::ClusterNumber;
@@ -71,6 +72,7 @@ pub(super) const FILES: &[&str] = &[
     inner_raft::VOTE,
     inner_raft::LOG,
     inner_raft::SNAPSHOT,
+    admission::FILE,
 ];
 
 const RAFT: Role<EtcdNode, Raft> = Role {
@@ -84,6 +86,7 @@ const RAFT: Role<EtcdNode, Raft> = Role {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct EtcdNode {
     raft: Raft,
+    pub(super) admission: Admission,
     store: Store,
     /// What this member knows about its cluster's number.
     number: ClusterNumber,
@@ -139,15 +142,17 @@ impl Node for EtcdNode {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let last_boot = load::<Self, u64>(&cx.disk(), BOOT_FILE).unwrap_or(0);
-        // The clock covers a data directory that was lost or restored from a copy. If the member
-        // reused a boot number, the others would mistake its new commands for old ones.
+        // The clock covers a data directory that was restored from a copy. If the member reused a
+        // boot number, the others would mistake its new commands for old ones.
         let clock = u64::try_from(cx.wall().as_unix_micros()).unwrap_or(0);
         let boot = clock.max(last_boot + 1);
         save(&mut cx.disk(), BOOT_FILE, &boot);
         cx.disk().sync(BOOT_FILE);
 
+        let raft = cx.scope_boot(&RAFT);
         let mut node = EtcdNode {
-            raft: cx.scope_boot(&RAFT),
+            admission: Admission::boot(cx, &raft, configured_members(cx.cfg())),
+            raft,
             store: Store::new(),
             number: ClusterNumber::Unknown,
             boot,
@@ -169,6 +174,7 @@ impl Node for EtcdNode {
         };
         node.watchers.notified_revision = node.store.revision();
         node.check_voters(cx);
+        node.admission.tick(cx);
 
         cx.set_timer(Timer::Tick, TICK);
         let mut turn = Turn::new(&mut node, cx);
@@ -180,7 +186,17 @@ impl Node for EtcdNode {
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         let mut turn = Turn::new(self, cx);
         match msg {
-            Msg::Raft(msg) => turn.with_raft(|raft, cx| raft.on_message(cx, from, msg)),
+            Msg::Raft(msg) => {
+                if turn.node.admission.admit_message(turn.cx, from, &msg) {
+                    turn.with_raft(|raft, cx| raft.on_message(cx, from, msg));
+                }
+            }
+            Msg::Admission(msg) => {
+                // Raft needs no message, because a member that lost its data is never admitted.
+                let node = &mut *turn.node;
+                node.admission.on_message(turn.cx, &node.raft, from, msg);
+                node.cluster.dirty = true;
+            }
             Msg::Propose(envelope) => turn.accept_forwarded(envelope),
             Msg::Ask {
                 boot,
@@ -202,7 +218,17 @@ impl Node for EtcdNode {
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Timer) {
         let mut turn = Turn::new(self, cx);
         match timer {
-            Timer::Raft(timer) => turn.with_raft(|raft, cx| raft.on_timer(cx, timer)),
+            Timer::Raft(timer) => {
+                let node = &*turn.node;
+                if node
+                    .admission
+                    .blocks_timer(&node.raft, turn.cx.now(), &timer)
+                {
+                    turn.with_raft(admission::postpone_election);
+                } else {
+                    turn.with_raft(|raft, cx| raft.on_timer(cx, timer));
+                }
+            }
             Timer::Flush => {
                 turn.node.writes.flush_scheduled = false;
                 turn.start_read_round();
@@ -210,6 +236,9 @@ impl Node for EtcdNode {
             }
             Timer::Tick => {
                 turn.cx.set_timer(Timer::Tick, TICK);
+                if !turn.node.admission.has_lost_data() {
+                    turn.node.admission.tick(turn.cx);
+                }
                 turn.propose_cluster_number();
                 turn.tick_writes();
                 turn.tick_queries();
@@ -261,12 +290,7 @@ impl EtcdNode {
             return;
         };
 
-        let peers: BTreeSet<Addr> = cfg
-            .first
-            .iter()
-            .map(|member| member.id)
-            .filter_map(serve::address)
-            .collect();
+        let peers = configured_members(cfg);
         let log_has_membership = self.raft.view(cx.now()).membership_index > Index(0);
         // A member that joined an existing cluster started without any voters.
         assert!(
@@ -291,4 +315,10 @@ impl EtcdNode {
             term: self.term.0,
         }
     }
+}
+
+/// Returns the members in `--peers`.
+fn configured_members(cfg: &EtcdConfig) -> BTreeSet<Addr> {
+    let ids = cfg.first.iter().map(|member| member.id);
+    ids.filter_map(serve::address).collect()
 }

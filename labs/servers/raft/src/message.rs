@@ -4,6 +4,7 @@
 use super::api::{LeaseId, MemberId};
 use super::command::Envelope;
 use super::error::EtcdError;
+use super::member::inner_raft::admission;
 use super::request::LeaseLife;
 use dist_raft::Raft;
 use node::Node;
@@ -35,6 +36,14 @@ pub enum Msg {
         /// The result.
         told: Told,
     },
+    /// A message about whether a member has run before.
+    Admission(admission::Msg),
+}
+
+impl From<admission::Msg> for Msg {
+    fn from(msg: admission::Msg) -> Msg {
+        Msg::Admission(msg)
+    }
 }
 
 /// A request that only the leader can handle.

@@ -20,6 +20,7 @@ mod incoming;
 use super::api::{Member, MemberId};
 use super::bridge::{Bridge, bridge};
 use super::config::{EtcdConfig, Limits};
+use super::member::inner_raft::admission::explain_wait;
 use super::member::{EtcdNode, FILES, VOTERS_FILE};
 use super::pb::etcdserverpb::{
     cluster_server::ClusterServer, kv_server::KvServer, lease_server::LeaseServer,
@@ -139,6 +140,8 @@ pub enum NetError {
     Node(ShellError),
     /// This member was removed from the cluster.
     Removed,
+    /// This member has run before, but not with this data directory.
+    LostData(PathBuf),
     /// The gRPC server has stopped.
     Clients(String),
 }
@@ -151,6 +154,15 @@ impl fmt::Display for NetError {
                 "this member has been removed from the cluster for good; to bring the machine \
                  back, run `etcdctl member add --learner`, start it with the new ID, --join and \
                  an empty directory, and run `etcdctl member promote`",
+            ),
+            NetError::LostData(data) => write!(
+                f,
+                "another member says that this one has run before, but its votes and its log \
+                 aren't in {}, so it could make the cluster lose writes. Pass its earlier \
+                 directory to --data. If that's lost, run `etcdctl member remove` and `etcdctl \
+                 member add --learner`, and start it with the new ID, --join and a new directory. \
+                 To start a new cluster, give every member a new directory",
+                data.display()
             ),
             NetError::Clients(err) => write!(f, "clients can no longer be served: {err}"),
         }
@@ -206,6 +218,8 @@ async fn serve(
         Shell::boot_with_files(shell_config, Arc::new(config.node_config()), [], FILES)?;
 
     shell.refuse_strangers("raft-server", config.data.as_deref());
+    let wait = explain_wait("raft-server", shell.clone(), |node| &node.admission);
+    tokio::task::spawn_local(wait);
 
     let view = shell.view().raft;
     if !config.join && view.membership.voters.is_empty() {
@@ -234,7 +248,7 @@ async fn serve(
     let result = tokio::select! {
         biased;
         err = shell.stopped() => Err(err.into()),
-        () = track_cluster(&shell, &config.peers, &leader) => Err(NetError::Removed),
+        err = track_cluster(&shell, &config, &leader) => Err(err),
         result = &mut grpc => Err(NetError::Clients(match result {
             Ok(()) => "the listener is gone".into(),
             Err(err) => err.to_string(),
@@ -285,13 +299,13 @@ async fn serve_clients(listener: TcpListener, service: Service, max_clients: usi
 }
 
 /// Keeps the shell's peers and `leader` up to date as the cluster changes. An address in
-/// `configured` takes precedence over the one in the member list. Only returns if this member is
-/// removed.
+/// `config` takes precedence over the one in the member list. Only returns if this member has to
+/// leave the cluster.
 async fn track_cluster(
     shell: &Shell<EtcdNode>,
-    configured: &BTreeMap<u32, String>,
+    config: &NetConfig,
     leader: &watch::Sender<u64>,
-) {
+) -> NetError {
     let mut connected: Vec<Addr> = Vec::new();
     let Ok(Asked::Waits(mut answers)) = shell.ask(Op::Cluster) else {
         return std::future::pending().await;
@@ -301,10 +315,14 @@ async fn track_cluster(
         let Cluster {
             peers,
             removed,
+            has_lost_data,
             leader: leader_id,
         } = cluster;
         if removed {
-            return;
+            return NetError::Removed;
+        }
+        if has_lost_data {
+            return NetError::LostData(config.data.clone().unwrap_or("memory".into()));
         }
         leader.send_replace(leader_id);
 
@@ -318,7 +336,7 @@ async fn track_cluster(
                     .and_then(|url| url.strip_prefix("http://"));
                 Some((
                     Addr(id),
-                    configured.get(&id).map(String::as_str).or(published)?,
+                    config.peers.get(&id).map(String::as_str).or(published)?,
                 ))
             })
             .collect();

@@ -235,6 +235,8 @@ pub struct Cluster {
     pub peers: Vec<Member>,
     /// Whether this member has been removed, and should stop.
     pub removed: bool,
+    /// Whether this member has a new data directory, although it has run before.
+    pub has_lost_data: bool,
     /// The leader, or 0 if it's unknown.
     pub leader: MemberId,
 }

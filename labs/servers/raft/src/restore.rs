@@ -10,7 +10,7 @@
 //! first leader picks the lower half at random, because two restores from the same file are still
 //! two different clusters.
 
-use super::member::inner_raft::{SNAPSHOT, VOTE};
+use super::member::inner_raft::{SNAPSHOT, VOTE, admission};
 use super::member::{BOOT_FILE, FILES};
 use super::net::NetConfig;
 use super::store::Store;
@@ -135,6 +135,8 @@ impl Node for InitialFiles {
     type View = ();
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
+        // Raft's files alone would look like those of a member that has already been admitted.
+        admission::Record::default().save(cx);
         let snapshot = cx.cfg().clone();
         save(&mut cx.disk(), VOTE, &(snapshot.term, None::<Addr>));
         cx.disk().sync(VOTE);

@@ -1,6 +1,7 @@
 //! The interface of the [`Broker`](super::Broker) node: its operations and their responses, its
 //! timers, and the messages that it exchanges with other brokers and with the local partitions.
 
+use super::admission;
 use crate::cluster::{Client, Command, Commits, Envelope, Outcome, Roster, State};
 use crate::logs::Served;
 use dist_message_log::{
@@ -85,4 +86,12 @@ pub enum Msg {
     Serve(TopicPartition, Box<Served>),
     /// To `LOGS`: deletes every partition except these.
     Keep(BTreeSet<TopicPartition>),
+    /// A message about whether a broker has run before.
+    Admission(admission::Msg),
+}
+
+impl From<admission::Msg> for Msg {
+    fn from(msg: admission::Msg) -> Msg {
+        Msg::Admission(msg)
+    }
 }

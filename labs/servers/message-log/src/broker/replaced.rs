@@ -1,4 +1,5 @@
-//! Catches up a broker that comes back with an empty directory, because its disk was replaced.
+//! Catches up a broker that comes back with a shorter log, for example because its last record was
+//! damaged and has been cut off.
 //!
 //! A Raft leader never resends an entry that a follower has acknowledged, so that broker would
 //! never get the log. A new leader doesn't assume anything about its followers, though. When the

@@ -239,6 +239,7 @@ impl Turn<'_, '_> {
         Cluster {
             peers: ids.into_iter().map(|id| self.member(id)).collect(),
             removed: self.was_removed(),
+            has_lost_data: self.node.admission.has_lost_data(),
             leader: self.node.leader.map_or(0, id_of),
         }
     }

@@ -14,13 +14,13 @@ use std::time::Duration;
 use tokio::task::LocalSet;
 
 /// Runs a test on a clock that jumps ahead when all tasks wait.
-fn paused(test: impl Future<Output = ()>) {
+pub fn paused(test: impl Future<Output = ()>) {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     let runtime = runtime.enable_all().start_paused(true).build().unwrap();
     LocalSet::new().block_on(&runtime, test);
 }
 
-fn broker(shell: ShellConfig, raft: dist_raft::Config) -> Shell<Broker> {
+pub fn broker(shell: ShellConfig, raft: dist_raft::Config) -> Shell<Broker> {
     let (place, session) = (Place::default(), Duration::from_secs(3));
     let config = BrokerConfig { raft, place, session, complete: Default::default() };
     Shell::boot(shell, Arc::new(config)).unwrap()

@@ -8,6 +8,7 @@ mod consumers;
 mod controller;
 mod frames;
 mod groups;
+mod lost;
 #[cfg(target_os = "linux")]
 #[path = "../../memory.rs"]
 mod memory;

@@ -1,7 +1,7 @@
 //! Who can lead: after a start from an old data folder, and after `etcdctl move-leader`.
 
 use crate::checkers::Safety;
-use crate::leases::elect;
+use crate::leases::{admit_all, elect};
 use crate::swarm::{MEMBERS, members, members_with};
 use dist_raft::{Membership, Snapshot};
 use node::Addr;
@@ -17,6 +17,7 @@ use sim::{Script, grade, ms};
 fn members_whose_snapshots_name_no_voters_elect_a_leader_and_keep_their_keys() {
     grade("G-I10", |t| {
         t.script(&members(), Safety::default(), |world| {
+            admit_all(world);
             elect(world, MEMBERS[0]);
             let put = Put {
                 key: b"colour".to_vec(),
@@ -63,6 +64,7 @@ fn a_move_of_the_leadership_fails_if_the_target_does_not_win() {
     grade("G-I10", |t| {
         t.script(&members(), Safety::default(), |world| {
             let [old, target, third] = MEMBERS;
+            admit_all(world);
             elect(world, old);
             world.run_for(ms(100));
             world.cut_link(target, third);
@@ -109,6 +111,7 @@ fn a_cluster_gets_its_number_after_a_failed_move_of_the_leadership() {
     grade("G-I10", |t| {
         t.script(&scene, Safety::default(), |world| {
             let [a, b, c] = MEMBERS;
+            admit_all(world);
             for (from, to) in [(a, b), (a, c), (b, a), (b, c), (c, a), (c, b)] {
                 world.hold(from, to);
             }

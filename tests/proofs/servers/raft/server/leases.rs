@@ -10,6 +10,15 @@ use sim::{Script, grade, ms};
 
 const LEASE: i64 = 7;
 
+/// Lets the members of a new cluster hear from each other, which they need before they can vote.
+pub fn admit_all(world: &mut Script<EtcdNode>) {
+    world.run_for(ms(10));
+    for member in MEMBERS {
+        world.fire(member, &Timer::Tick);
+    }
+    world.run_for(ms(10));
+}
+
 /// Lets this member time out first, until it leads.
 pub fn elect(world: &mut Script<EtcdNode>, candidate: Addr) -> Addr {
     let leads = |world: &Script<EtcdNode>| world.view(candidate).is_some_and(|it| it.raft.leads());
@@ -22,6 +31,7 @@ pub fn elect(world: &mut Script<EtcdNode>, candidate: Addr) -> Addr {
 /// Grants the lease, and crashes the leader when the followers have stored the lease's revocation, but do not know that it is
 /// committed.
 fn crash_while_the_lease_expires(world: &mut Script<EtcdNode>) {
+    admit_all(world);
     let old = elect(world, MEMBERS[0]);
     let grant = Request::LeaseGrant { id: LEASE, ttl: 2 };
     world.op(old, Op::Ask(Box::new(grant)));

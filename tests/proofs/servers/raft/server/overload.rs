@@ -1,7 +1,7 @@
 //! A leader that can't commit for a while, as if the disks were slow. Retries must not add work.
 
 use crate::checkers::Safety;
-use crate::leases::elect;
+use crate::leases::{admit_all, elect};
 use crate::swarm::{MEMBERS, members_with};
 use node::{Addr, OpId};
 use raft_server::api::{KeyRange, Put, Range};
@@ -29,6 +29,7 @@ fn with_leader(limits: Limits, script: impl Fn(&mut World)) {
     });
     grade("G-I8", |t| {
         t.script(&scene, Safety::default(), |world| {
+            admit_all(world);
             elect(world, LEADER);
             script(world);
         });

@@ -1,8 +1,7 @@
-//! A member that starts again: with its folder, with other members in `--peers`, or without its folder.
+//! A member that starts again: with its folder, and perhaps with other members in `--peers`.
 
-use crate::cluster::{
-    Member, Sockets, config, folder, get, leader, local, members, put, settled, start,
-};
+use crate::cluster::{Member, Sockets, config, folder, get, local, members, put, settled, start};
+use crate::strangers::set_term;
 use crate::watches::Watches;
 use dist_raft::{Entry, Index, Membership, Payload, Term};
 use node::Addr;
@@ -129,10 +128,12 @@ fn the_first_voters_count_again_when_a_change_is_overwritten() {
         let mut peers: BTreeMap<u32, String> = (1..).zip(ports.map(address)).collect();
         let [second, third] = others;
         let own = Sockets::bind_at(ports[0]).await;
-        let majority = [
-            start(second, config(2, &peers)),
-            start(third, config(3, &peers)),
-        ];
+        let majority = [(2, second), (3, third)].map(|(id, sockets)| {
+            let mut config = config(id, &peers);
+            config.data = Some(folder.path().join(id.to_string()));
+            set_term(&config, 1);
+            start(sockets, config)
+        });
         settled(&majority).await;
 
         // Only this log has the removal of member 3, so any leader overwrites it.
@@ -149,6 +150,7 @@ fn the_first_voters_count_again_when_a_change_is_overwritten() {
         peers.insert(4, address(fourth.peer));
         let mut config = config(1, &peers);
         config.data = Some(folder.path().into());
+        set_term(&config, 1);
         let member = start(own, config);
         settled(from_ref(&member)).await;
         assert_eq!(known_to(&member).await, [1, 2, 3]);
@@ -176,40 +178,6 @@ fn a_watch_from_now_on_does_not_see_what_was_there_before_a_restart() {
         let told = watch.next().await;
         let seen = told.events[0].kv.as_ref().expect("has one");
         assert_eq!(seen.value, b"new");
-    });
-}
-
-#[test]
-fn a_member_that_lost_its_folder_can_write() {
-    local(async {
-        let mut cluster = members(3, |_| {}).await;
-        settled(&cluster).await;
-        let each = cluster.iter();
-        let peers = each.map(|member| (member.id as u32, format!("127.0.0.1:{}", member.peer)));
-        let peers: BTreeMap<u32, String> = peers.collect();
-        // It has no disk, so it loses all with its end.
-        let lost = cluster.remove(2);
-        let mut kv = lost.kv().await;
-        for n in 0..20 {
-            kv.put(put("k", n.to_string())).await.expect("is served");
-        }
-        let peer = lost.peer;
-        lost.stopped().await;
-        let again = start(Sockets::bind_at(peer).await, config(3, &peers));
-
-        // The leader remembers what the member had. Another one sends it all.
-        let from = leader(&cluster).await;
-        let request = pb::MoveLeaderRequest {
-            target_id: cluster[1 - from].id,
-        };
-        let moved = cluster[from].maintenance().await.move_leader(request).await;
-        moved.expect("moves");
-        let mut kv = again.kv().await;
-        let found = kv.range(get("k")).await.expect("is served").into_inner();
-        assert_eq!(found.kvs[0].value, b"19");
-        kv.put(put("k", "new")).await.expect("is served");
-        let found = cluster[0].kv().await.range(get("k")).await;
-        assert_eq!(found.expect("is served").into_inner().kvs[0].value, b"new");
     });
 }
 

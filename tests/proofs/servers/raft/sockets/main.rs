@@ -8,6 +8,7 @@ mod copies;
 mod fan_out;
 mod folders;
 mod locks;
+mod lost;
 mod members;
 #[cfg(target_os = "linux")]
 #[path = "../../memory.rs"]

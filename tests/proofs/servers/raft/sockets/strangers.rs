@@ -26,10 +26,14 @@ impl Process {
         Process(command.spawn().expect("starts"))
     }
 
-    /// Waits for its first complaint.
+    /// Waits until it refuses a peer.
     async fn complaint(&mut self) -> String {
         let mut stderr = self.0.stderr.take().expect("is piped");
-        let read = move || (BufReader::new(&mut stderr).lines().next(), stderr);
+        let read = move || {
+            let mut lines = BufReader::new(&mut stderr).lines();
+            let line = lines.find(|line| line.as_ref().is_ok_and(|line| line.contains("refusing")));
+            (line, stderr)
+        };
         let (line, stderr) = tokio::task::spawn_blocking(read).await.expect("no panic");
         // The pipe has to stay open for its next complaint.
         self.0.stderr = Some(stderr);
@@ -64,8 +68,8 @@ async fn run_once(members: Vec<(Sockets, NetConfig)>, color: &str) -> u64 {
     number
 }
 
-/// Two new members acknowledge a write and restart. Member 3 has the old cluster's directory, and
-/// the later term. Each cluster starts from a backup, if it has one.
+/// A new cluster acknowledges a write and restarts. Member 3 gets the old cluster's directory,
+/// and the later term. Each cluster starts from a backup, if it has one.
 fn the_old_member_is_refused(old_backup: Option<PathBuf>, new_backup: Option<PathBuf>) {
     let (old, new) = (folder(), folder());
     local(async {
@@ -74,11 +78,7 @@ fn the_old_member_is_refused(old_backup: Option<PathBuf>, new_backup: Option<Pat
             set_term(config, 50);
         }
         let old_number = run_once(members, "old").await;
-        let new_number = {
-            let mut members = prepared(&new, |_| new_backup.clone()).await;
-            members.truncate(2);
-            run_once(members, "new").await
-        };
+        let new_number = run_once(prepared(&new, |_| new_backup.clone()).await, "new").await;
 
         let mut members = prepared(&new, |_| None).await;
         let directory = old.path().join("new3");
@@ -122,6 +122,9 @@ fn a_restored_member_refuses_a_cluster_that_began_without_its_backup() {
         let file = |id| (id == 1).then(|| fixture("etcd-3.4.23.db"));
         let mut members = prepared(&folder, file).await;
         let restored = members.remove(0);
+        for (_, config) in &members {
+            set_term(config, 1);
+        }
         let others = start_all(members);
         settled(&others).await;
         let mut restored = Process::start(restored, &folder.path().join("new1"));
@@ -145,6 +148,9 @@ fn a_member_whose_first_entry_looks_like_the_backup_stops() {
         let log = node::record(&(Index(1), Entry { term, payload }));
         fs::write(folder.path().join("new1/raft/log"), log).expect("is written");
 
+        for (_, config) in &members {
+            set_term(config, 1);
+        }
         let others = start_all(members);
         settled(&others).await;
         let why = start(sockets, config).ended().await.expect_err("stops");
@@ -185,10 +191,13 @@ fn a_member_whose_number_was_never_committed_takes_the_one_that_was() {
     });
 }
 
-/// Makes a member start in this term.
-fn set_term(config: &NetConfig, term: u64) {
+/// Makes a member start in this term. It counts as one that has run before, so it waits for nobody.
+pub fn set_term(config: &NetConfig, term: u64) {
     let raft = config.data.as_ref().expect("has a directory").join("raft");
     fs::create_dir_all(&raft).expect("is made");
     let vote = postcard::to_stdvec(&(Term(term), None::<Addr>)).expect("has an encoding");
     fs::write(raft.join("vote"), vote).expect("is written");
+    if raft.join("started").exists() {
+        fs::remove_file(raft.join("started")).expect("is removed");
+    }
 }
