@@ -43,6 +43,7 @@ mod image;
 mod machine;
 mod peers;
 mod program;
+mod storage;
 mod strangers;
 mod undeclared;
 
@@ -54,6 +55,7 @@ pub use error::ShellError;
 pub use folder::{FolderLock, create_directory, sync_path};
 pub use machine::Route;
 pub use program::{BadOptions, Options, Stop, asked_to_stop, program};
+pub use storage::Storage;
 pub use strangers::{ClusterMember, ClusterNumber};
 
 use crate::driver::Input;

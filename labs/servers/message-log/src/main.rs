@@ -11,7 +11,7 @@ mod net;
 
 use dist_message_log::Flush;
 use net::{NetConfig, run};
-use node::shell::{BadOptions, Options, Stop, listen, program};
+use node::shell::{BadOptions, Options, Stop, Storage, listen, program};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::process::ExitCode;
@@ -19,14 +19,15 @@ use std::process::ExitCode;
 const USAGE: &str = "\
 A broker that speaks Kafka's protocol, either alone or as part of a cluster.
 
-usage: log-server [--listen HOST:PORT] [--data DIR] [--fsync]
+usage: log-server [--listen HOST:PORT] [--data DIR | --in-memory] [--fsync]
                   [--id N --peers 1=HOST:PORT,2=HOST:PORT,…]
 
   --listen HOST:PORT  the address for clients (default 127.0.0.1:9092); there are no passwords,
                       so anyone who can reach this address can use the broker
   --data DIR          keep everything in DIR: acknowledged records survive a crash of this
-                      process (default: in memory)
-  --fsync             with --data, they also survive a machine crash, but writes take longer
+                      process (default .lab/servers/PROGRAM-PORT)
+  --in-memory         don't store anything: a restart forgets all topics and records
+  --fsync             records also survive a machine crash, but writes take longer
   --id N              this broker's number in --peers
   --peers 1=…,2=…     the addresses that a cluster's brokers use to reach each other; this broker
                       listens on its own entry. A cluster needs --data, and works as long as more
@@ -44,6 +45,7 @@ The first of three brokers on one machine:
 
 struct Arguments {
     listen: String,
+    storage: Storage,
     config: NetConfig,
 }
 
@@ -54,11 +56,13 @@ fn main() -> ExitCode {
 fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
     let mut config = NetConfig::default();
     let mut listen = "127.0.0.1:9092".to_string();
+    let mut storage = Storage::Default;
     let mut id = None;
     while let Some(option) = options.next()? {
         match option.as_str() {
             "--listen" => listen = options.text()?,
-            "--data" => config.data = Some(options.value()?.into()),
+            "--data" => storage.choose(Storage::Directory(options.value()?.into()))?,
+            "--in-memory" => storage.choose(Storage::Memory)?,
             "--fsync" => config.flush = Flush::Synced,
             "--id" => id = Some(options.parse("a number")?),
             "--peers" => config.peers = parse_peers(&options.text()?)?,
@@ -75,10 +79,14 @@ fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
         None if config.peers.is_empty() => {}
         None => return Err("--id is missing: pass this broker's number in --peers".into()),
     }
-    if !config.peers.is_empty() && config.data.is_none() {
+    if !config.peers.is_empty() && !matches!(storage, Storage::Directory(_)) {
         return Err("--data is missing: a broker in a cluster needs a data directory".into());
     }
-    Ok(Arguments { listen, config })
+    Ok(Arguments {
+        listen,
+        storage,
+        config,
+    })
 }
 
 /// Parses `1=HOST:PORT,2=HOST:PORT,…` into each broker's address. IDs start at 1.
@@ -108,7 +116,8 @@ fn parse_peers(text: &str) -> Result<BTreeMap<u32, String>, String> {
 async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
     let Arguments {
         listen: address,
-        config,
+        storage,
+        mut config,
     } = arguments;
     let clients = listen(&address).await?;
     let members = match config.peers.get(&config.id) {
@@ -116,6 +125,7 @@ async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
         None => None,
     };
 
+    config.data = storage.prepare(env!("CARGO_BIN_NAME"), &address)?;
     let storage = match &config.data {
         Some(dir) => format!("in {}", dir.display()),
         None => "in memory".into(),

@@ -9,9 +9,8 @@ mod sql;
 mod tx;
 mod wire;
 
-use node::shell::{BadOptions, Options, Stop, listen, program};
+use node::shell::{BadOptions, Options, Stop, Storage, listen, program};
 use std::error::Error;
-use std::path::PathBuf;
 use std::process::ExitCode;
 use tx::TxConfig;
 use tx::participant::Participant;
@@ -22,7 +21,7 @@ them commits in all of them or in none.
 
 usage: tx-server --data DIR --participant SCHEMA=URL [--participant SCHEMA=URL â€¦]
                  [--listen HOST:PORT] [--max-clients N]
-       tx-server --demo [--data DIR] [--listen HOST:PORT]
+       tx-server --demo [--data DIR | --in-memory] [--listen HOST:PORT]
 
   --participant SCHEMA=postgres://USER:PASSWORD@HOST:PORT/DATABASE
                       the tables of this schema are in this database. PostgreSQL needs the
@@ -34,7 +33,8 @@ usage: tx-server --data DIR --participant SCHEMA=URL [--participant SCHEMA=URL â
   --max-clients N     maximum number of sessions, each with a connection to every database
                       (default 1000)
   --demo              start two banks in this process: bank_a.accounts and bank_b.accounts.
-                      Without --data everything is in memory
+                      The default for --data is then .lab/servers/PROGRAM-PORT
+  --in-memory         with --demo, don't store anything: a restart resets the banks
 
 In a transaction, \"select tx_id()\" returns its identifier. Later, on any connection,
 \"select tx_outcome('ID')\" returns its outcome.
@@ -45,6 +45,7 @@ lock_timeout replaces it.";
 
 struct Arguments {
     address: String,
+    storage: Storage,
     config: TxConfig,
     demo: bool,
 }
@@ -55,12 +56,14 @@ fn main() -> ExitCode {
 
 fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
     let mut address = "127.0.0.1:6432".to_string();
+    let mut storage = Storage::Default;
     let mut config = TxConfig::new(Vec::new());
     let mut demo = false;
     while let Some(option) = options.next()? {
         match option.as_str() {
             "--listen" => address = options.text()?,
-            "--data" => config.data = Some(PathBuf::from(options.value()?)),
+            "--data" => storage.choose(Storage::Directory(options.value()?.into()))?,
+            "--in-memory" => storage.choose(Storage::Memory)?,
             "--max-clients" => config.max_clients = options.parse("a number")?,
             "--demo" => demo = true,
             "--participant" => {
@@ -86,11 +89,12 @@ fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
         }
     } else if config.participants.is_empty() {
         return Err("--participant is missing: pass at least one, or use --demo".into());
-    } else if config.data.is_none() {
+    } else if !matches!(storage, Storage::Directory(_)) {
         return Err("--data is missing: a coordinator without a log forgets its decisions".into());
     }
     Ok(Arguments {
         address,
+        storage,
         config,
         demo,
     })
@@ -99,14 +103,20 @@ fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
 async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
     let Arguments {
         address,
-        config,
+        storage,
+        mut config,
         demo,
     } = arguments;
     let listener = listen(&address).await?;
+    config.data = storage.prepare(env!("CARGO_BIN_NAME"), &address)?;
     let address = listener.local_addr()?;
 
     if demo {
-        println!("tx-server: listening on {address}, with the banks bank_a and bank_b");
+        let storage = match &config.data {
+            Some(dir) => format!("in {}", dir.display()),
+            None => "in memory".into(),
+        };
+        println!("tx-server: listening on {address}, with the banks bank_a and bank_b {storage}");
         println!(
             "try: psql -h {} -p {} -U postgres",
             address.ip(),

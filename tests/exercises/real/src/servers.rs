@@ -138,9 +138,10 @@ pub fn ours(build: Build, data: Option<&Path>) -> Result<Process, Outcome> {
     let port = free_port()?;
     let mut command = Command::new(lock_server(build)?);
     command.args(["--listen", &format!("127.0.0.1:{port}")]);
-    if let Some(data) = data {
-        command.arg("--data").arg(data);
-    }
+    match data {
+        Some(data) => command.arg("--data").arg(data),
+        None => command.arg("--in-memory"),
+    };
     let child = command.stdout(Stdio::null()).spawn()?;
     let process = Process {
         child,

@@ -10,7 +10,7 @@ use std::process::Command;
 pub fn ours(build: Build) -> Result<Process, Outcome> {
     let port = free_port()?;
     let mut command = Command::new(program(build)?);
-    servers::spawn(command.args(["--listen", &at(port)]), port)
+    servers::spawn(command.args(["--in-memory", "--listen", &at(port)]), port)
 }
 
 /// Builds `log-server`, once, and says where it is.

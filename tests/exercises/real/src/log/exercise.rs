@@ -72,7 +72,7 @@ impl Broker {
         let program = built_with(package, "log-server", features, Build::Dev)?;
         let port = free_port()?;
         let mut command = Command::new(program);
-        command.args(["--listen", &format!("127.0.0.1:{port}")]);
+        command.args(["--in-memory", "--listen", &format!("127.0.0.1:{port}")]);
         Ok(Broker::Ours(spawn(&mut command, port)?))
     }
 

@@ -11,7 +11,7 @@ const SERVER: &str = "two-phase-commit-solution/server";
 
 /// A `bank-server` in memory.
 pub fn bank_server() -> Result<Process, Outcome> {
-    bank(free_port()?, &[])
+    bank(free_port()?, &["--in-memory".as_ref()])
 }
 
 /// A `bank-server` at this port whose table is in this schema. It keeps everything in this folder.

@@ -1,6 +1,7 @@
 //! The program: its options, its exit codes, its end.
 
-use crate::client::{Client, folder, local, ok, text};
+use crate::client::{Client, folder, int, local, ok, text};
+use lock_server::wire::Frame;
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Output, Stdio};
 use tempfile::TempDir;
@@ -12,9 +13,12 @@ fn program() -> Command {
 
 /// Starts it on a free port; its process, and where it listens.
 pub fn start(folder: &TempDir) -> (Child, String) {
-    let mut child = program()
-        .args(["--listen=127.0.0.1:0", "--data"])
-        .arg(folder.path())
+    spawn(program().arg("--data").arg(folder.path()))
+}
+
+fn spawn(command: &mut Command) -> (Child, String) {
+    let mut child = command
+        .arg("--listen=127.0.0.1:0")
         .stdout(Stdio::piped())
         .spawn()
         .expect("the server starts");
@@ -57,4 +61,43 @@ fn a_signal_ends_it_in_order_and_a_taken_port_names_itself() {
     let killed = Command::new("kill").args(["-TERM", &pid]).status();
     assert!(killed.expect("there is `kill`").success());
     assert!(child.wait().expect("it ends").success());
+}
+
+/// Starts the server in `folder`, sends it one command, and kills it.
+fn ask_once(folder: &TempDir, options: &[&str], command: &str) -> Frame {
+    let (mut child, at) = spawn(program().args(options).current_dir(folder));
+    let mut reply = None;
+    local(async {
+        let mut client = Client::new(TcpStream::connect(&at).await.expect("connects"));
+        reply = Some(client.ask(command).await);
+    });
+    child.kill().expect("it runs");
+    child.wait().expect("it ends");
+    reply.expect("it replied")
+}
+
+#[test]
+fn a_lease_and_the_token_counter_survive_a_kill_by_default() {
+    let folder = folder();
+    let ask = |command| ask_once(&folder, &[], command);
+    assert_eq!(ask("LOCK.ACQUIRE job alice PX 3600000"), int(1));
+    assert_eq!(ask("GET job"), text("alice"));
+    assert_ne!(ask("LOCK.ACQUIRE other bob PX 3600000"), int(1));
+
+    let git = |args: &[&str]| {
+        let output = Command::new("git").args(args).current_dir(&folder).output();
+        let output = output.expect("there is `git`");
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8_lossy(&output.stdout).into_owned()
+    };
+    git(&["init"]);
+    assert_eq!(git(&["status", "--porcelain"]), "");
+}
+
+#[test]
+fn in_memory_it_writes_no_files() {
+    let folder = folder();
+    assert_eq!(ask_once(&folder, &["--in-memory"], "SET k v"), ok());
+    assert_eq!(folder.path().read_dir().expect("is there").count(), 0);
+    assert_eq!(ends(&["--in-memory", "--data", "x"]).0, Some(2));
 }

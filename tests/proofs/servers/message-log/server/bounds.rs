@@ -161,7 +161,20 @@ fn a_name_that_is_repeated_in_a_request_is_answered_once() {
 }
 
 /// A process that ends with the test.
-struct Process(Child);
+pub struct Process(Child);
+
+impl Process {
+    /// Starts a server on a free port, and returns that port too.
+    pub fn start(command: &mut Command) -> (Process, u16) {
+        command.args(["--listen", "127.0.0.1:0"]);
+        let mut server = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        let mut line = String::new();
+        BufReader::new(server.stdout.take().unwrap()).read_line(&mut line).unwrap();
+        let (_, port) = line.split_once("127.0.0.1:").unwrap();
+        let (port, _) = port.split_once(',').unwrap();
+        (Process(server), port.parse().unwrap())
+    }
+}
 
 impl Drop for Process {
     fn drop(&mut self) {
@@ -175,13 +188,7 @@ fn limited(files: u32, folder: &Folder) -> (Process, u16) {
     let limit = format!("ulimit -n {files} && exec \"$0\" \"$@\"");
     let mut command = Command::new("sh");
     command.args(["-c", &limit, env!("CARGO_BIN_EXE_log-server-reference")]);
-    command.args(["--listen", "127.0.0.1:0", "--data"]).arg(folder.path());
-    let mut server = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    let mut line = String::new();
-    BufReader::new(server.stdout.take().unwrap()).read_line(&mut line).unwrap();
-    let (_, port) = line.split_once("127.0.0.1:").unwrap();
-    let (port, _) = port.split_once(',').unwrap();
-    (Process(server), port.parse().unwrap())
+    Process::start(command.arg("--data").arg(folder.path()))
 }
 
 #[test]

@@ -15,6 +15,7 @@ mod memory;
 mod metadata;
 mod neighbors;
 mod producers;
+mod program;
 mod records;
 mod refusals;
 mod registrations;

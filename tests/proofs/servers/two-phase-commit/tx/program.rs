@@ -4,6 +4,7 @@ use crate::client::Client;
 use crate::databases::{Databases, Kind, folder};
 use crate::statements::{FROM_ALICE, TO_BOB};
 use std::io::{BufRead, BufReader};
+use std::net::TcpListener;
 use std::process::{Child, ChildStdout, Command, Output, Stdio};
 use tempfile::TempDir;
 
@@ -155,18 +156,44 @@ fn a_wrong_command_line_ends_it_with_what_is_wrong() {
 }
 
 #[test]
-fn the_demo_needs_nothing_and_ends_in_order() {
-    let mut demo = Program::spawn(program().args(["--demo", "--listen=127.0.0.1:0"]));
-    let mut client = demo.client();
-    client.run("begin");
-    client.run("update bank_a.accounts set balance = balance - 10 where id = 'alice'");
-    client.run("update bank_b.accounts set balance = balance + 10 where id = 'bob'");
-    assert_eq!(client.run("commit").tags, ["COMMIT"]);
-    assert_eq!(
-        client.value("select balance from bank_b.accounts where id = 'bob'"),
-        "110"
-    );
-    assert_eq!(demo.stop(), Some(0));
+fn the_demo_needs_nothing_keeps_its_commits_and_ends_in_order() {
+    let folder = folder();
+    for balance in ["110", "120"] {
+        let options = ["--demo", "--listen=127.0.0.1:0"];
+        let mut demo = Program::spawn(program().args(options).current_dir(&folder));
+        let mut client = demo.client();
+        client.run("begin");
+        client.run("update bank_a.accounts set balance = balance - 10 where id = 'alice'");
+        client.run("update bank_b.accounts set balance = balance + 10 where id = 'bob'");
+        assert_eq!(client.run("commit").tags, ["COMMIT"]);
+        assert_eq!(
+            client.value("select balance from bank_b.accounts where id = 'bob'"),
+            balance
+        );
+        assert_eq!(demo.stop(), Some(0));
+    }
+}
+
+#[test]
+fn two_banks_in_one_directory_each_keep_their_commits_by_default() {
+    let folder = folder();
+    let start = |at: &str| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_bank-server-reference"));
+        Program::spawn(command.args(["--listen", at]).current_dir(&folder))
+    };
+    let free = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").expect("there is a free port"));
+    let addresses = free.map(|listener| listener.local_addr().expect("it listens").to_string());
+
+    let banks = addresses.each_ref().map(|at| start(at));
+    for bank in &banks {
+        let insert = format!("insert into accounts values ('{}', 1)", bank.at);
+        bank.client().run(&insert);
+    }
+    drop(banks);
+    for at in &addresses {
+        let accounts = start(at).client().run("select id from accounts");
+        assert_eq!(accounts.rows, [[at.as_str()]]);
+    }
 }
 
 #[test]
