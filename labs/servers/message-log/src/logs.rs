@@ -191,6 +191,9 @@ impl Logs {
             self.delete(partition);
         }
         self.open(partition, served.topic, None);
+        if let Err(err) = self.mark(partition) {
+            return self.fail(&mut state.borrow_mut(), err);
+        }
 
         let msg = state
             .borrow_mut()
@@ -217,6 +220,16 @@ impl Logs {
                 self.delete(partition);
             }
         }
+    }
+
+    /// Marks the partition's directory as ours, if it has one.
+    fn mark(&self, partition: &TopicPartition) -> Result<(), ShellError> {
+        let state = self.inner.state.borrow();
+        let dir = state
+            .partitions
+            .get(partition)
+            .and_then(|hosted| hosted.files.dir());
+        dir.map_or(Ok(()), |dir| found::mark(dir, partition))
     }
 
     fn partitions(&self) -> BTreeSet<TopicPartition> {

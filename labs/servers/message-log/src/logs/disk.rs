@@ -1,7 +1,8 @@
 //! File system helpers for partition directories.
 //!
-//! A partition's directory holds its segments, such as `00000000000000000000.log`, and a
-//! [`TOPIC_FILE`] that distinguishes it from a deleted topic's partition with the same name.
+//! A partition's directory holds its segments, such as `00000000000000000000.log`. Its
+//! [`TOPIC_FILE`] distinguishes it from a deleted topic's partition with the same name, and its
+//! [`PARTITION_FILE`] from a copy that somebody made under another name.
 
 use node::shell::ShellError;
 pub(super) use node::shell::sync_path as sync;
@@ -13,6 +14,10 @@ use tokio::time::Instant;
 
 /// The file that holds the topic's ID, in decimal.
 pub(super) const TOPIC_FILE: &str = "topic";
+
+/// The file that holds the partition's name, such as `orders-0`. It's written when the cluster
+/// assigns us the partition. Directories from release 0.7.1 and earlier don't have it until then.
+pub(super) const PARTITION_FILE: &str = "partition";
 
 /// The name that a directory gets while it's being deleted. It isn't a valid partition name.
 pub(super) const TRASH_DIR: &str = "deleted~";

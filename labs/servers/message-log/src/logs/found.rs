@@ -10,7 +10,7 @@
 //!
 //! The directory may also hold other people's files, which we leave alone.
 
-use super::disk::{self, TRASH_DIR, disk_error, has_segments, read_topic_id, sync};
+use super::disk::{self, PARTITION_FILE, TRASH_DIR, disk_error, has_segments, read_topic_id, sync};
 use dist_message_log::{Flush, TopicPartition};
 use node::shell::{FolderLock, ShellError, create_directory};
 use std::cmp::Reverse;
@@ -54,6 +54,7 @@ pub(super) fn scan(data: &Path) -> Result<(FolderLock, Vec<FoundPartition>), She
             }
             if let Some(partition) = parse_partition(&name)
                 && let Some(topic) = read_topic_id(&dir)
+                && !is_copy(&dir)
             {
                 found.push(FoundPartition {
                     partition,
@@ -90,6 +91,25 @@ fn parse_partition(name: &str) -> Option<TopicPartition> {
     (partition.to_string() == name).then_some(partition)
 }
 
+/// Returns the partition that `dir` was made for, or `None` if it doesn't say.
+fn read_partition(dir: &Path) -> Option<TopicPartition> {
+    parse_partition(&fs::read_to_string(dir.join(PARTITION_FILE)).ok()?)
+}
+
+/// Returns true if `dir` was made for a partition with another name.
+fn is_copy(dir: &Path) -> bool {
+    read_partition(dir).is_some_and(|partition| !dir.ends_with(partition.to_string()))
+}
+
+/// Records that `dir` belongs to `partition`, which allows [`delete`] to remove it.
+pub(super) fn mark(dir: &Path, partition: &TopicPartition) -> Result<(), ShellError> {
+    if read_partition(dir).is_some() {
+        return Ok(());
+    }
+    let file = dir.join(PARTITION_FILE);
+    fs::write(&file, partition.to_string()).map_err(|err| disk_error(file, &err))
+}
+
 /// Returns true for a name such as `7~`.
 fn is_topic_dir(dir: &Path) -> bool {
     let name = dir.file_name().unwrap_or_default().to_string_lossy();
@@ -122,15 +142,18 @@ pub(super) fn choose_dir<'a>(
 /// Returns true if there's something at `path` that a partition of `topic` must not replace.
 fn is_foreign(path: &Path, topic: u64) -> bool {
     match read_topic_id(path) {
-        Some(id) => id != topic,
+        Some(id) => id != topic || is_copy(path),
         // Segments that have lost their topic's ID are ours, and get set aside.
         None => path.symlink_metadata().is_ok() && !has_segments(path).unwrap_or(false),
     }
 }
 
 /// Deletes a partition's directory if it exists, along with a topic directory that this leaves
-/// empty.
+/// empty. A directory without a [`mark`] stays, because it may be somebody's copy.
 pub(super) fn delete(dir: PathBuf) -> Result<(), ShellError> {
+    if read_partition(&dir).is_none() {
+        return Ok(());
+    }
     if let Err(err) = disk::delete(&dir) {
         return Err(disk_error(dir, &err));
     }

@@ -2,7 +2,9 @@
 
 use crate::client::{Client, Folder, with_server};
 use crate::requests::*;
+use crate::topics::grown;
 use std::fs;
+use std::path::PathBuf;
 
 #[test]
 fn other_peoples_files_are_left_alone() {
@@ -87,4 +89,57 @@ fn a_copy_does_not_hide_a_later_partition_of_the_same_name() {
     with_server(Some(folder.path()), async |server| {
         assert_eq!(all(&mut Client::new(&server), 0, 0).await, [(0, "chair".to_string())]);
     });
+}
+
+/// Creates `orders` with one record, copies its partition to `name`, and returns the copy's segment.
+fn copy_partition(folder: &Folder, name: &str) -> PathBuf {
+    with_server(Some(folder.path()), async |server| {
+        let mut client = Client::new(&server);
+        assert_eq!(create(&mut client, 1, &[]).await, 0);
+        assert_eq!(produced(&mut client, 0, one("lamp").bytes()).await, (0, 0));
+    });
+    let copy = folder.path().join(name);
+    fs::create_dir(&copy).unwrap();
+    for entry in fs::read_dir(folder.path().join("orders-0")).unwrap() {
+        let entry = entry.unwrap();
+        fs::copy(entry.path(), copy.join(entry.file_name())).unwrap();
+    }
+    copy.join("00000000000000000000.log")
+}
+
+#[test]
+fn a_copy_that_is_named_like_a_partition_outlives_its_topic() {
+    for is_from_earlier_release in [false, true] {
+        let folder = Folder::new("backup");
+        let segment = copy_partition(&folder, "backup-0");
+        if is_from_earlier_release {
+            for dir in ["orders-0", "backup-0"] {
+                fs::remove_file(folder.path().join(dir).join("partition")).unwrap();
+            }
+        }
+        let before = fs::read(&segment).unwrap();
+
+        with_server(Some(folder.path()), async |server| {
+            assert_eq!(deleted(&mut Client::new(&server)).await, 0);
+        });
+        with_server(Some(folder.path()), async |_| {});
+        assert!(!folder.path().join("orders-0").exists());
+        assert_eq!(fs::read(&segment).unwrap(), before);
+    }
+}
+
+#[test]
+fn a_new_partition_does_not_take_over_a_copy_with_its_name() {
+    let folder = Folder::new("taken");
+    let segment = copy_partition(&folder, "orders-1");
+    let before = fs::read(&segment).unwrap();
+    with_server(Some(folder.path()), async |server| {
+        let mut client = Client::new(&server);
+        assert_eq!(grown(&mut client, 2).await, 0);
+        assert_eq!(produced(&mut client, 1, one("chair").bytes()).await, (0, 0));
+    });
+    with_server(Some(folder.path()), async |server| {
+        assert_eq!(all(&mut Client::new(&server), 1, 0).await, [(0, "chair".to_string())]);
+    });
+    assert_eq!(fs::read(&segment).unwrap(), before);
 }

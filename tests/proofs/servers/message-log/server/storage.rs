@@ -238,7 +238,7 @@ fn a_new_partition_costs_no_fsync_on_the_servers_thread() {
         let files = fs::read_dir(folder.path().join("orders-0")).unwrap();
         let mut names: Vec<_> = files.map(|file| file.unwrap().file_name()).collect();
         names.sort();
-        assert_eq!(names, ["00000000000000000000.log", "topic"]);
+        assert_eq!(names, ["00000000000000000000.log", "partition", "topic"]);
     });
 }
 

@@ -22,7 +22,7 @@ async fn described(client: &mut Client) -> (i16, usize) {
     (answer.topics[0].error_code, answer.topics[0].partitions.len())
 }
 
-async fn grown(client: &mut Client, count: i32) -> i16 {
+pub async fn grown(client: &mut Client, count: i32) -> i16 {
     let topic = CreatePartitionsTopic::default().with_name(orders()).with_count(count);
     let request = CreatePartitionsRequest::default().with_topics(vec![topic]);
     let answer: CreatePartitionsResponse = client.call(ApiKey::CreatePartitions, 0, &request).await;
