@@ -23,13 +23,15 @@ usage: tx-server --data DIR --participant SCHEMA=URL [--participant SCHEMA=URL â
                  [--listen HOST:PORT] [--max-clients N]
        tx-server --demo [--data DIR | --in-memory] [--listen HOST:PORT]
 
-  --participant SCHEMA=postgres://USER:PASSWORD@HOST:PORT/DATABASE
+  --participant SCHEMA=postgres://USER@HOST:PORT/DATABASE
                       the tables of this schema are in this database. PostgreSQL needs the
-                      setting max_prepared_transactions (its default is 0)
+                      setting max_prepared_transactions (its default is 0). The password comes
+                      from PGPASSWORD_SCHEMA (in uppercase) or PGPASSWORD in the environment
   --data DIR          the log of decisions. Never lose it or share it, because it determines the
                       outcome of transactions that a crash interrupted
-  --listen HOST:PORT  address to listen on (default 127.0.0.1:6432); there are no passwords, so
-                      anyone who can reach this address can use the server
+  --listen HOST:PORT  address to listen on (default 127.0.0.1:6432). If a database asks for a
+                      password, clients need the first participant's password. Otherwise anyone
+                      who can reach this address can use the server
   --max-clients N     maximum number of sessions, each with a connection to every database
                       (default 1000)
   --demo              start two banks in this process: bank_a.accounts and bank_b.accounts.

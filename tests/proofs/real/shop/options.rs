@@ -19,6 +19,8 @@ pub fn options() -> Checked {
         ("--redis", " a:1,b:2", "one address"),
         ("--kafka", " a", "HOST:PORT"),
         ("--postgres", " a:5432", "a URL"),
+        ("--postgres", " postgres://u:secret@c/d", "PGPASSWORD"),
+        ("--postgres", " postgres://u@c/d?password=x", "PGPASSWORD"),
         ("--seconds", " 181", "1 to 180"),
         ("--consul", "", "needs a value"),
     ] {

@@ -49,6 +49,8 @@ pub struct Link {
     pub notices: Vec<Report>,
     /// The process ID and secret for canceling a statement on this connection.
     pub key: (u32, u32),
+    /// Whether the database asked for a password.
+    pub has_used_password: bool,
 }
 
 /// The result of one of our own commands.
@@ -97,6 +99,7 @@ impl Link {
             settings: BTreeMap::new(),
             notices: Vec::new(),
             key: (0, 0),
+            has_used_password: false,
         };
         timeout(CONNECT_TIMEOUT, link.handshake(settings))
             .await

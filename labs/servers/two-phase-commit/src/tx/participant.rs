@@ -1,5 +1,7 @@
 //! The `--participant` option, which says which database holds a schema and how to log in to it.
 
+use std::env;
+
 const DEFAULT_PORT: u16 = 5432;
 
 /// A database that holds one of the schemas that clients see.
@@ -18,7 +20,8 @@ pub struct Participant {
 }
 
 impl Participant {
-    /// Parses `SCHEMA=postgres://USER:PASSWORD@HOST:PORT/DATABASE`.
+    /// Parses `SCHEMA=postgres://USER@HOST:PORT/DATABASE`. The password comes from the environment:
+    /// `PGPASSWORD_BANK_A` for the schema `bank_a`, or else `PGPASSWORD`.
     ///
     /// The port defaults to 5432, the user to `postgres`, and the database to the user's name.
     ///
@@ -43,20 +46,20 @@ impl Participant {
             .strip_prefix("postgres://")
             .or(url.strip_prefix("postgresql://"))
             .ok_or(usage)?;
-        let needs_escaping = |(user, _): (&str, &str)| user.contains(['/', '?']);
-        if rest.rsplit_once('@').is_some_and(needs_escaping) {
-            return Err("needs %2F for / and %3F for ? in a user's name or password".into());
+        let has_password = |(credentials, _): (&str, &str)| credentials.contains(':');
+        if rest.rsplit_once('@').is_some_and(has_password) {
+            return Err(
+                "has a password, which any user of this machine can read on a command line: \
+                        put it in the environment variable PGPASSWORD"
+                    .into(),
+            );
         }
 
         let (rest, options) = rest.split_once('?').unwrap_or((rest, ""));
         check_options(options)?;
 
         let (authority, database) = rest.split_once('/').unwrap_or((rest, ""));
-        let (credentials, server) = authority.rsplit_once('@').unwrap_or(("", authority));
-        let (user, password) = match credentials.split_once(':') {
-            Some((user, password)) => (user, Some(percent_decode(password)?)),
-            None => (credentials, None),
-        };
+        let (user, server) = authority.rsplit_once('@').unwrap_or(("", authority));
         if server.is_empty() {
             return Err(usage.into());
         }
@@ -67,9 +70,18 @@ impl Participant {
             server: with_port(server),
             database: decode_or(database, &user)?,
             user,
-            password,
+            password: password_for(schema)?,
         })
     }
+}
+
+fn password_for(schema: &str) -> Result<Option<String>, String> {
+    let own = format!("PGPASSWORD_{}", schema.to_ascii_uppercase());
+    let password = env::var_os(own).or_else(|| env::var_os("PGPASSWORD"));
+    password
+        .map(|password| password.into_string())
+        .transpose()
+        .map_err(|_| "needs a password that's valid UTF-8".into())
 }
 
 /// Checks the part of a URL after the `?`.

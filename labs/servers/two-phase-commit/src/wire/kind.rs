@@ -47,6 +47,8 @@ pub mod backend {
 
     /// The code in an [`AUTHENTICATION`] message that accepts the client.
     pub const LOGGED_IN: u32 = 0;
+    /// The code of an `Authentication` message that asks for an MD5 hash of the password.
+    pub const MD5_PASSWORD: u32 = 5;
 
     /// Returns true if this message ends a successful response to `Parse`, `Bind`, `Close`,
     /// `Describe` or `Execute`.

@@ -12,6 +12,8 @@ pub enum Reply<'a> {
     /// ask for a cleartext password, 5 for MD5, and 10 for SCRAM. Any data after the code is left
     /// out.
     Authentication(u32),
+    /// Asks for an MD5 hash of the password, with this salt. It's read as an `Authentication`.
+    AskForMd5Password([u8; 4]),
     /// The key that the client needs to cancel a query.
     BackendKeyData {
         /// The connection's process ID.
@@ -177,6 +179,10 @@ impl<'a> Reply<'a> {
     pub fn write(&self, out: &mut BytesMut) {
         put_message(out, self.kind(), |out| match self {
             Reply::Authentication(code) => out.put_u32(*code),
+            Reply::AskForMd5Password(salt) => {
+                out.put_u32(backend::MD5_PASSWORD);
+                out.put_slice(salt);
+            }
             Reply::BackendKeyData { process, secret } => {
                 out.put_u32(*process);
                 out.put_u32(*secret);
@@ -217,7 +223,7 @@ impl<'a> Reply<'a> {
 
     fn kind(&self) -> u8 {
         match self {
-            Reply::Authentication(_) => backend::AUTHENTICATION,
+            Reply::Authentication(_) | Reply::AskForMd5Password(_) => backend::AUTHENTICATION,
             Reply::BackendKeyData { .. } => backend::BACKEND_KEY_DATA,
             Reply::ParameterStatus(..) => backend::PARAMETER_STATUS,
             Reply::NegotiateProtocolVersion(..) => backend::NEGOTIATE_PROTOCOL_VERSION,

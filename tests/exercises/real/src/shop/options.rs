@@ -60,16 +60,28 @@ impl Options {
 fn address(system: System, text: &str) -> Result<String, &'static str> {
     let several = matches!(system, System::Etcd | System::Kafka);
     match system {
-        System::Postgres => match text.split_once("://") {
-            Some(("postgres" | "postgresql", rest)) => Ok(format!("postgres://{rest}")),
-            _ => Err("takes a URL: postgres://USER:PASSWORD@HOST:PORT/DATABASE"),
-        },
+        System::Postgres => postgres_url(text),
         _ if text.contains(',') && !several => Err("takes one address"),
         _ => {
             let each = text.split(',').map(|one| host_and_port(one.trim()));
             Ok(each.collect::<Result<Vec<_>, _>>()?.join(","))
         }
     }
+}
+
+fn postgres_url(text: &str) -> Result<String, &'static str> {
+    const USAGE: &str = "takes a URL: postgres://USER@HOST:PORT/DATABASE";
+    let Some(("postgres" | "postgresql", rest)) = text.split_once("://") else {
+        return Err(USAGE);
+    };
+    let config: tokio_postgres::Config = text.parse().map_err(|_| USAGE)?;
+    if config.get_password().is_some() {
+        return Err(
+            "has a password, which any user of this machine can read on a command line: \
+                    put it in the environment variable PGPASSWORD",
+        );
+    }
+    Ok(format!("postgres://{rest}"))
 }
 
 /// `HOST:PORT`, which may have come as a URL.

@@ -81,6 +81,18 @@ impl PostgreSql {
         });
     }
 
+    /// Creates a user who has to log in with this password.
+    pub fn add_user(&self, user: &str, password: &str) {
+        let file = self.folder.path().join("data/pg_hba.conf");
+        let rules = "host all postgres all trust\nhost all all all scram-sha-256\n";
+        fs::write(file, rules).expect("can be written");
+        let create = format!("create user {user} password '{password}'");
+        Client::connect(&self.at, "postgres").run(&create);
+        // A reload would take effect at some later time.
+        self.kill();
+        self.start_again();
+    }
+
     /// `kill -9` of all its processes. Its files stay.
     pub fn kill(&self) {
         let mut child = self.child.lock().expect("no start has failed");

@@ -2,11 +2,14 @@
 
 use crate::client::Client;
 use crate::databases::{Databases, Kind, folder};
+use crate::postgresql::PostgreSql;
 use crate::statements::{FROM_ALICE, TO_BOB};
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::process::{Child, ChildStdout, Command, Output, Stdio};
 use tempfile::TempDir;
+use tokio_postgres::NoTls;
+use tokio_postgres::error::SqlState;
 
 /// A running coordinator or bank.
 pub struct Program {
@@ -108,6 +111,8 @@ fn ends(words: &[&str]) -> (Option<i32>, String) {
 
 #[test]
 fn a_wrong_command_line_ends_it_with_what_is_wrong() {
+    const PASSWORD_IN_URL: &str = "--participant has a password, which any user of this machine \
+        can read on a command line: put it in the environment variable PGPASSWORD";
     let bank = "--participant=bank_a=postgres://127.0.0.1/bank";
     for (words, why) in [
         (
@@ -142,10 +147,14 @@ fn a_wrong_command_line_ends_it_with_what_is_wrong() {
         ),
         (
             &["--participant=a=postgres://me:se/cret@h/d"],
-            "--participant needs %2F for / and %3F for ? in a user's name or password",
+            PASSWORD_IN_URL,
         ),
         (
-            &["--participant=a=postgres://me:se%cret@h/d"],
+            &["--participant=a=postgres://me:secret@h/d"],
+            PASSWORD_IN_URL,
+        ),
+        (
+            &["--participant=a=postgres://m%e@h/d"],
             "--participant has an invalid %-sequence: write %25 for % itself",
         ),
     ] {
@@ -194,6 +203,42 @@ fn two_banks_in_one_directory_each_keep_their_commits_by_default() {
         let accounts = start(at).client().run("select id from accounts");
         assert_eq!(accounts.rows, [[at.as_str()]]);
     }
+}
+
+#[tokio::test]
+async fn passwords_come_from_the_environment_and_clients_need_the_first() {
+    let server = PostgreSql::start(&PostgreSql::find().expect("this test needs PostgreSQL"));
+    server.add_user("ann", "ann/secret");
+    server.add_user("bo", "bo secret");
+    let folder = folder();
+    let mut command = program();
+    command
+        .args(["--listen=127.0.0.1:0", "--data"])
+        .arg(folder.path());
+    for (schema, user) in [("bank_a", "ann"), ("bank_b", "bo")] {
+        let url = format!("postgres://{user}@{}/postgres", server.at);
+        command.arg(format!("--participant={schema}={url}"));
+    }
+    command.envs([
+        ("PGPASSWORD", "ann/secret"),
+        ("PGPASSWORD_BANK_B", "bo secret"),
+    ]);
+    let coordinator = Program::spawn(&mut command);
+
+    let url = format!("postgres://anyone@{}/bank", coordinator.at);
+    let mut config: tokio_postgres::Config = url.parse().expect("it is a URL");
+    assert!(config.connect(NoTls).await.is_err(), "without a password");
+    let wrong = config.password("guess").connect(NoTls).await.err();
+    let code = wrong.as_ref().and_then(|err| err.code());
+    assert_eq!(code, Some(&SqlState::INVALID_PASSWORD), "{wrong:?}");
+
+    let connected = config.password("ann/secret").connect(NoTls).await;
+    let (client, connection) = connected.expect("it lets the client in");
+    tokio::spawn(connection);
+    // Only the second database can say this.
+    let missing = client.batch_execute("select * from bank_b.missing").await;
+    let err = missing.expect_err("there is no such table");
+    assert_eq!(err.code(), Some(&SqlState::UNDEFINED_TABLE), "{err:?}");
 }
 
 #[test]

@@ -9,7 +9,6 @@ use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, Scr
 
 // The codes at the start of an `Authentication` message, from PostgreSQL's manual.
 const CLEARTEXT: u32 = 3;
-const MD5: u32 = 5;
 const SASL: u32 = 10;
 const SASL_CONTINUE: u32 = 11;
 const SASL_FINAL: u32 = 12;
@@ -23,12 +22,13 @@ impl Link {
     ) -> Result<(), Report> {
         let data = message.body().get(4..).unwrap_or_default();
         let Some(password) = self.participant.password.clone() else {
-            return Err(self.login_error("it asks for a password, and --participant has none"));
+            return Err(self.login_error("it asks for a password, but PGPASSWORD isn't set"));
         };
 
+        self.has_used_password = true;
         match kind {
             CLEARTEXT => self.send_password(&password).await,
-            MD5 => {
+            backend::MD5_PASSWORD => {
                 let salt = data.first_chunk().copied().unwrap_or_default();
                 let user = self.participant.user.as_bytes();
                 let hash = md5_hash(user, password.as_bytes(), salt);

@@ -4,11 +4,15 @@
 //! If the defaults suit us, we keep it. Otherwise we reconnect with overrides.
 
 use super::{Client, End, Link, Names, Session, Shared, is_format_setting};
+use crate::tx::identity::random;
 use crate::tx::participant::Participant;
-use crate::wire::{Opening, Reply, Report, Startup, backend, sqlstate};
+use crate::wire::{Opening, Reply, Report, Startup, backend, frontend, sqlstate};
+use postgres_protocol::authentication::md5_hash;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::time::Duration;
 use tokio::task::spawn_local;
+use tokio::time::timeout;
 
 /// Version 3.0, with the major version in the high 16 bits.
 const PROTOCOL_VERSION: u32 = 3 << 16;
@@ -16,6 +20,9 @@ const PROTOCOL_VERSION: u32 = 3 << 16;
 /// The `lock_timeout` that we use if neither the client nor the database sets one. It breaks
 /// deadlocks that span databases, which none of them can detect.
 const LOCK_TIMEOUT: &str = "1min";
+
+/// How long a client may take to send its password.
+const PASSWORD_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Startup parameters, as names and values.
 type Settings = Vec<(String, String)>;
@@ -106,10 +113,42 @@ async fn connect(
     for link in connecting {
         links.push(link.await.map_err(|_| End::Gone)?);
     }
+    // Otherwise anyone who can reach us could use a database that's protected by a password.
+    if links.iter().flatten().any(|link| link.has_used_password) {
+        check_password(shared, client, &startup).await?;
+    }
     match links.first() {
         Some(Err(err)) if links.iter().all(Result::is_err) => Err(err.clone().into()),
         _ => Ok((links, has_snapshot)),
     }
+}
+
+/// Asks the client for a password, which has to be that of the first participant that has one.
+async fn check_password(
+    shared: &Shared,
+    client: &mut Client,
+    startup: &Startup,
+) -> Result<(), End> {
+    let salt = (random() as u32).to_be_bytes();
+    client.say(&Reply::AskForMd5Password(salt));
+    client.flush().await?;
+    let response = timeout(PASSWORD_TIMEOUT, client.next())
+        .await
+        .map_err(|_| End::Gone)??;
+
+    let user = startup.get("user").unwrap_or_default();
+    let expected = shared
+        .participants
+        .iter()
+        .find_map(|participant| participant.password.as_ref())
+        .map(|password| md5_hash(user.as_bytes(), password.as_bytes(), salt) + "\0");
+    if response.kind() == frontend::PASSWORD
+        && expected.is_some_and(|hash| hash.as_bytes() == response.body())
+    {
+        return Ok(());
+    }
+    let message = "wrong password: the coordinator needs the one for its first database";
+    Err(Report::fatal(sqlstate::INVALID_PASSWORD, message).into())
 }
 
 /// A first connection to a database, and what it told us about the database's defaults.

@@ -13,7 +13,7 @@ use std::ops::Deref;
 use tokio::task::AbortHandle;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
-use tokio_postgres::{Client, NoTls};
+use tokio_postgres::{Client, Config, NoTls};
 
 pub struct Postgres {
     name: String,
@@ -29,7 +29,12 @@ struct Session {
 
 impl Session {
     async fn open(url: &str) -> Result<Session, Refusal> {
-        let (client, connection) = tokio_postgres::connect(url, NoTls).await?;
+        let mut config: Config = url.parse()?;
+        // `tx-server` inherits this variable, and asks for the same password as the database.
+        if let Some(password) = std::env::var_os("PGPASSWORD") {
+            config.password(password.as_encoded_bytes());
+        }
+        let (client, connection) = config.connect(NoTls).await?;
         let task = tokio::spawn(connection).abort_handle();
         Ok(Session { client, task })
     }
@@ -57,7 +62,7 @@ pub fn schema(name: &str, bank: Bank) -> String {
     }
 }
 
-/// The host, the port and the database of a URL, which may also have a password.
+/// The host, the port and the database of a URL.
 pub fn place(url: &str) -> &str {
     let place = url.rsplit('@').next().unwrap_or(url);
     place.split('?').next().unwrap_or(place)

@@ -43,7 +43,7 @@ pub async fn check(
             "cannot use {real} at {why}\nThe shop needs {real} {} or newer at this address, {}",
             system.least_version(),
             match system {
-                System::Postgres => "without TLS",
+                System::Postgres => "without TLS. If it asks for a password, set PGPASSWORD",
                 System::Consul => "without TLS. With ACLs, it needs a token in CONSUL_HTTP_TOKEN",
                 _ => "without TLS and without a password",
             }
