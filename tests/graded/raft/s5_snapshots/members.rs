@@ -55,6 +55,7 @@ fn a_membership_in_the_log_is_in_the_snapshot() {
         t.same(voters(&one), 5, "the number of voters after a snapshot that lists five");
         a_membership_goes_with_the_log(t);
         a_snapshot_is_sent_with_its_own_membership(t);
+        a_snapshot_replaces_the_members(t);
         // When a membership entry is overwritten, the previous one applies, whether it's still in
         // the log or is the snapshot's last entry.
         for cut in [0, 2] {
@@ -165,4 +166,24 @@ fn a_membership_goes_with_the_log(t: &mut sim::Test) {
         );
         t.same(voters(&one), 5, text);
     }
+}
+
+/// While S2 was behind, S4 was promoted and S3 was removed. Adding the snapshot's members to the
+/// ones that S2 knows would leave S3 a vote, and S4 a learner.
+fn a_snapshot_replaces_the_members(t: &mut sim::Test) {
+    let mut one = server(S2);
+    let before = Membership { learners: [S4].into(), ..Membership::of(THREE) };
+    let entry = Entry { term: Term(1), payload: Payload::Config(before) };
+    one.hear(S1, append(3, (0, 0), vec![entry], 1));
+
+    let Msg::InstallSnapshot(mut m) = piece((7, 2), 0, "seven", true) else {
+        unreachable!("the helper builds this kind of message");
+    };
+    let after = Membership { removed: [S3].into(), ..Membership::of([S1, S2, S4]) };
+    m.membership = after.clone();
+    one.hear(S1, Msg::InstallSnapshot(m));
+
+    let text = "task 5.5: S1, S2 and S3 were voters, and S4 was a learner. Then S2 installed a \
+         snapshot in which S4 has replaced S3. Its members";
+    t.same(one.view().membership, after, text);
 }
