@@ -1,6 +1,7 @@
 //! Roll Call: fifty servers find out who is alive.
 
 use crate::support::roll_call::{FAULTS_FOR, Promises, QUIET_FOR, SMALL, asked, polled};
+use crate::support::roll_call::{calm, long_crashes, lossy, max_down};
 use challenges::given::roll_call::DEADLINE;
 use challenges::roll_call::Server;
 use node::Addr;
@@ -23,15 +24,6 @@ fn tell(t: &mut Test, plots: &[Plot<Server>], faults: Faults<Server>, promises: 
         let handlers = 25_000 * plots.len() as u64;
         t.stories(&[polled(size).with_faults(faults.clone())], promises.clone(), plots, handlers);
     }
-}
-
-/// Each server has one chance of a pause or a crash in 2 s, and at most three servers are down.
-fn calm() -> Faults<Server> {
-    Faults { slot: ms(2_000), max_down: 2, drift: 0.5, ..Faults::none() }
-}
-
-fn lossy() -> Faults<Server> {
-    Faults { drop: 0.05, duplicate: 0.02, late: 0.03, late_by: ms(1)..ms(300), ..calm() }
 }
 
 #[test]
@@ -70,14 +62,13 @@ pub fn roll_call_works_with_a_lossy_network() {
 pub fn roll_call_works_with_crashes_and_power_cuts() {
     grade("TakenBack", |t| {
         let short = Faults { down_for: ms(1)..ms(300), wall_step: 0.1, ..calm() };
-        let mixes = [
-            Faults { crash: 0.2, down_for: ms(4_000)..FAULTS_FOR, ..calm() },
-            Faults { crash: 0.2, down_for: ms(1)..ms(5_000), ..lossy() },
+        let short_crashes = [
             Faults { crash: 0.2, ..short.clone() },
             Faults { power_cut: 0.2, postponed_syncs: 1.0, ..short },
         ];
-        for size in SIZES {
-            judge(t, size, &mixes, Promises::default());
+        for (size, runs) in SIZES {
+            let mixes = [long_crashes(size), short_crashes.clone()].concat();
+            judge(t, (size, runs), &mixes, Promises::default());
         }
         let plots = [restarts_and_stops, returns_again_and_again, several_crash, witnesses_forget];
         tell(t, &plots, lossy(), Promises::default());
@@ -156,6 +147,7 @@ fn restart_at(story: &mut Story<Server>, servers: &[Addr], time: Duration) {
 
 /// One server stops, possibly before any other has heard from it.
 fn one_stops(story: &mut Story<Server>) {
+    story.allow_late_timers();
     let (server, latest) = (circle(story)[0], story.one_of(&[1, 14]));
     stop_within(story, server, 0..latest);
     poll_until(story, END);
@@ -185,6 +177,7 @@ fn split_in_two(story: &mut Story<Server>) {
 
 /// One server seems dead, may be taken back, and seems dead again.
 fn two_outages(story: &mut Story<Server>) {
+    story.allow_late_timers();
     let servers = circle(story);
     story.wait(ms(0)..ms(500));
     for _ in 0..2 {
@@ -237,9 +230,7 @@ fn returns_again_and_again(story: &mut Story<Server>) {
 /// find out that the other one is dead.
 fn several_crash(story: &mut Story<Server>) {
     let servers = circle(story);
-    // At least three servers keep running. With only two, a correct design that picks random peers
-    // would sometimes miss its only live peer for a whole timeout.
-    let down = &servers[..(servers.len() - 3).min(3)];
+    let down = &servers[..max_down(servers.len())];
     let gone = story.one_of(down);
     stop_within(story, gone, 1..5);
     // Crash the servers one by one, so that shrinking can remove each crash separately.

@@ -65,6 +65,32 @@ fn follow_two(recording: &Recording<'_, Server>, trace: &mut Trace) {
     trace.folded = all - trace.events.len();
 }
 
+/// Each server has one chance of a pause or a crash in 2 s, and at most three servers are down.
+pub fn calm() -> Faults<Server> {
+    Faults { slot: ms(2_000), max_down: 2, drift: 0.5, ..Faults::none() }
+}
+
+pub fn lossy() -> Faults<Server> {
+    Faults { drop: 0.05, duplicate: 0.02, late: 0.03, late_by: ms(1)..ms(300), ..calm() }
+}
+
+/// How many of `size` servers may be down for seconds at the same time. At least three keep running.
+/// With only two, a correct design that picks random peers would sometimes miss its only live peer
+/// for a whole timeout.
+pub fn max_down(size: usize) -> usize {
+    (size - 3).min(3)
+}
+
+/// Returns crashes that last for seconds, for the runs of [`asked`].
+pub fn long_crashes(size: u32) -> [Faults<Server>; 2] {
+    // The server that stops forever does so no matter how many others are down.
+    let max_down = max_down(size as usize) - 1;
+    [
+        Faults { crash: 0.2, down_for: ms(4_000)..FAULTS_FOR, max_down, ..calm() },
+        Faults { crash: 0.2, down_for: ms(1)..ms(5_000), max_down, ..lossy() },
+    ]
+}
+
 /// Returns a cluster in which two clients query random servers. One server stops forever in each
 /// run, so always answering "everyone is alive" doesn't pass any step.
 pub fn asked(size: u32, faults: Faults<Server>) -> Scenario<Server> {
