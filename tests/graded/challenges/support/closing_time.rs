@@ -2,7 +2,7 @@
 
 mod journal;
 
-use super::support::empty_scenario;
+use super::support::{empty_scenario, probing};
 use challenges::closing_time::Teller;
 use challenges::given::closing_time::{Account, Change, Config, Id, Msg, OPENING, Op, Ret};
 use challenges::given::closing_time::{Oracle, Rows, Store, Transfer};
@@ -108,7 +108,7 @@ pub fn with_clients(accounts: Account, clients: u32, think: u64) -> Scenario<Ban
 
 /// In a probe, the first three clients audit.
 pub fn search() -> Search<Bank> {
-    Search::probing(|turn, node| (turn.client < 3 && TELLERS.contains(&node)).then(|| audit(turn)))
+    probing(|turn, node| (turn.client < 3 && TELLERS.contains(&node)).then(|| audit(turn)))
         .sharing(ORACLE)
         .without_encoding()
 }

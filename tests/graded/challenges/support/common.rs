@@ -8,7 +8,7 @@
 #![allow(dead_code)] // each challenge uses a part of this file
 
 use node::{Addr, Node};
-use sim::judge::{Progress, Story};
+use sim::judge::{Progress, Question, Search, Story};
 use sim::{After, Faults, Scenario, Show, Strike, ms};
 use std::time::Duration;
 
@@ -23,6 +23,12 @@ pub fn empty_scenario<N: Node>(title: &str) -> Scenario<N> {
         .lasting(FAULTS_END, ms(3_000))
         .asking_after_faults(ms(500))
         .over_the_wire()
+}
+
+/// Returns a search whose probes ask `question`. After a pause, requests and messages can overtake
+/// the timers that are due.
+pub fn probing<N: Node>(question: Question<N>) -> Search<N> {
+    Search::probing(question).with_late_timers()
 }
 
 /// One scenario for each mix of faults.
@@ -205,6 +211,7 @@ pub fn episodes<N: Node>(
     episode: &dyn Fn(&mut Story<N>),
 ) {
     story.keep_messages();
+    story.allow_late_timers();
     for _ in 0..=story.draw().below(most) {
         story.begin_episode();
         if story.now() <= last_start {

@@ -1,6 +1,6 @@
 //! The registrars, the clients and the promises of First Come.
 
-use super::support::empty_scenario;
+use super::support::{empty_scenario, probing};
 use challenges::first_come::Registrar;
 use challenges::given::first_come::{Config, Name, Op, Ret, User};
 use node::Addr;
@@ -118,13 +118,13 @@ pub fn one_name() -> Scenario<Registrar> {
 
 /// A probe claims the last name, or looks it up.
 pub fn search() -> Search<Registrar> {
-    Search::probing(|turn, _| Some(claim_or_lookup(turn, last_name(turn)))).without_encoding()
+    probing(|turn, _| Some(claim_or_lookup(turn, last_name(turn)))).without_encoding()
 }
 
 /// Answers to an earlier ballot arrive in a later one. These runs ask both sides anyway, so the
 /// probe asks nothing.
 pub fn old_answers() -> Search<Registrar> {
-    Search::probing(|_, _| None).aiming_at_old_answers().without_encoding()
+    probing(|_, _| None).aiming_at_old_answers().without_encoding()
 }
 
 /// One client, which claims another name each time.

@@ -1,6 +1,6 @@
 //! The phones, the users and the promises of Group Chat.
 
-use super::support::empty_scenario;
+use super::support::{empty_scenario, probing};
 use challenges::given::group_chat::{Config, Op, Ret, Text};
 use challenges::group_chat::Phone;
 use node::{Addr, OpId};
@@ -74,7 +74,7 @@ pub fn text(turn: &Turn<'_, Phone>) -> Text {
 
 /// In a probe, each user reads, and sometimes replies.
 pub fn search() -> Search<Phone> {
-    let probe = Search::probing(|turn, phone| {
+    let probe = probing(|turn, phone| {
         let replies = turn.nth < MOST_OPERATIONS && turn.draw.chance(0.25);
         let op = if replies { Op::Post(text(turn)) } else { Op::Read };
         (phone == PHONES[turn.client as usize]).then_some(op)

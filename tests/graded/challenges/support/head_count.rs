@@ -1,6 +1,6 @@
 //! The doors, the sensors and the promises of Head Count.
 
-use super::support::empty_scenario;
+use super::support::{empty_scenario, probing};
 use challenges::given::head_count::{Config, Op, Ret};
 use challenges::head_count::Door;
 use node::{Addr, OpId};
@@ -77,7 +77,7 @@ pub fn with_sensors(sensors: Sensors) -> Scenario<Door> {
 
 /// In a probe, each sensor reads.
 pub fn search() -> Search<Door> {
-    Search::probing(|turn, door| (door == DOORS[turn.client as usize]).then_some(Op::Read))
+    probing(|turn, door| (door == DOORS[turn.client as usize]).then_some(Op::Read))
         .without_encoding()
         .to_the_end(0.5)
 }

@@ -1,6 +1,6 @@
 //! The servers, the clients, the operator and the promises of Moving Day.
 
-use super::support::empty_scenario;
+use super::support::{empty_scenario, probing};
 use challenges::given::moving_day::{Config, Key, Op, RequestId, Resize, Ret};
 use challenges::moving_day::Server;
 use node::Addr;
@@ -76,7 +76,7 @@ pub const SEARCHING: u32 = 4;
 
 /// A probe reads a counter that a client has changed.
 pub fn search() -> Search<Server> {
-    let probe = Search::probing(|turn, _| {
+    let probe = probing(|turn, _| {
         let keys = turn.calls().iter().rev().filter_map(|call| match call.op {
             Op::Add { key, .. } => Some(key),
             _ => None,

@@ -3,7 +3,7 @@
 use super::support::{
     PATIENT, beside_crashes, beside_scenes, crashing, empty_scenario, large, lossy,
 };
-use super::support::{idle_client, long_outages, long_partitions, restart};
+use super::support::{idle_client, long_outages, long_partitions, probing, restart};
 use challenges::given::own_consensus::{Config, Id, Key, Op, Ret};
 use challenges::own_consensus::Server;
 use node::{Addr, Node, OpId};
@@ -16,6 +16,7 @@ use sim::{
     Violation, ms,
 };
 use std::any::Any;
+use std::ops::Range;
 use std::time::Duration;
 
 /// A server of any design.
@@ -139,7 +140,7 @@ fn comebacks<N: Store>() -> Vec<Scenario<N>> {
 
 /// A probe reads or appends. A message is at most 1 s late.
 fn search<N: Store>() -> Search<N> {
-    Search::probing(|turn, _| operation(turn, 0, 0.4))
+    probing(|turn, _| operation(turn, 0, 0.4))
         .echoes_within(ms(1_000))
         .to_the_end(0.03)
         .without_encoding()
@@ -148,7 +149,7 @@ fn search<N: Store>() -> Search<N> {
 /// Answers to an earlier term arrive in a later one. These runs ask both sides anyway, so the probe
 /// asks nothing.
 fn old_answers<N: Store>() -> Search<N> {
-    Search::probing(|_, _| None).echoes_within(ms(1_000)).aiming_at_old_answers().without_encoding()
+    probing(|_, _| None).echoes_within(ms(1_000)).aiming_at_old_answers().without_encoding()
 }
 
 /// Returns scenarios with a long log, and scenarios with many clients.
@@ -210,6 +211,8 @@ pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
     t.judge(&vary(large_runs(long_outages())), (AtMostOnce, Linearizable(Texts), PATIENT), 8);
     t.search(&vary(comebacks()), PROMISES, old_answers().with_crashes(), 200_000);
     t.stories(&vary([3, 3, 3, 5].map(with_prompted).into()), PROMISES, &[bare_majorities], 300_000);
+    let crowded = vary(large(&[with_hasty_clients()], vec![Faults::none()]));
+    t.stories(&crowded, (AtMostOnce, Linearizable(Texts), PATIENT), &[old_backlog], 300_000);
 }
 
 /// The fourth step.
@@ -321,7 +324,7 @@ impl<N: Store> Checker<N> for AtMostOnce {
     }
 }
 
-/// The last client of a story. The others append.
+/// The client that reads in a story. The ones before it append.
 const READER: u32 = 10;
 
 /// Returns a cluster for stories, whose clients only send a request when the plot tells them to.
@@ -440,4 +443,92 @@ fn ask<N: Store>(story: &mut Story<N>, client: u32, server: Addr, writes: f64) {
 
 fn without(servers: &[Addr], some: &[Addr]) -> Vec<Addr> {
     servers.iter().copied().filter(|server| !some.contains(server)).collect()
+}
+
+/// The clients that try one `Append` and leave. There are enough for a backlog that doesn't fit
+/// into one message, even if a message holds a hundred entries.
+const HASTY: Range<u32> = READER + 1..READER + 112;
+
+/// Returns three servers, with the clients of a story and the [`HASTY`] ones.
+fn with_hasty_clients<N: Store>() -> Scenario<N> {
+    let add = |run: Scenario<N>, number| run.client(format!("hasty client {number}"), |_| None);
+    HASTY
+        .fold(with_prompted(3), add)
+        .retrying(Retries { most: 1, ..Retries::new(Texts::is_try_again) })
+}
+
+/// Figure 8 of the Raft paper. A leader returns with a backlog from its earlier term, and is cut
+/// off while it copies that backlog to a voter. Part of the backlog is then on a majority, but a
+/// rival with a newer log can still overwrite it.
+fn old_backlog<N: Store>(story: &mut Story<N>) {
+    story.keep_messages();
+    let servers = story.nodes();
+    let leader = find_leader(story, &servers);
+    let connect_only = |story: &mut Story<N>, pair: [Addr; 2]| {
+        story.begin_episode();
+        story.heal();
+        story.separate(&pair, &without(&servers, &pair));
+    };
+
+    let followers = without(&servers, &[leader]);
+    story.wait(ms(10)..ms(60));
+    connect_only(story, [followers[0], followers[1]]);
+    let backlog = story.one_of(&[6, 20, 50, HASTY.len() - 1]);
+    for client in HASTY.skip(1).take(backlog) {
+        // Only the first letter has to be seen later. The others get their own keys, because
+        // checking many unanswered appends to one key takes too long.
+        let key = if client == HASTY.start + 1 { 0 } else { client as Key };
+        append_once(story, client, leader, key);
+    }
+    let (rival, voter) = elect_alone(story, followers[0], followers[1]);
+    append_once(story, HASTY.start, rival, 1);
+
+    // An election takes the voter a few messages, and each later one can confirm some entries.
+    connect_only(story, [leader, voter]);
+    let most = story.one_of(&[6, 6, 12, backlog as u64]);
+    let messages = 3 + story.draw().below(most) as usize;
+    wait_for_messages(story, voter, leader, messages);
+
+    // If the first leader took the backlog for committed, only its own state shows that. It gets a
+    // newer log than the voter's, so that it has to lead in the end.
+    for (client, server) in [(0, voter), (2, leader)] {
+        connect_only(story, [rival, server]);
+        let current = find_leader(story, &[rival, server]);
+        ask(story, client, current, 1.0);
+        story.wait_for(ms(300), &|story| story.is_idle(client));
+    }
+    story.begin_episode();
+    story.stop_forever(rival);
+    story.heal();
+    story.wait_until(FAULTS_FOR);
+    ask(story, 4, leader, 0.0);
+}
+
+/// Lets one of the two servers win the other's vote, and cuts their link before the winner can send
+/// any entries. Returns the winner and the voter.
+fn elect_alone<N: Store>(story: &mut Story<N>, a: Addr, b: Addr) -> (Addr, Addr) {
+    let sent = |story: &Story<N>| [story.count_sent(a, b), story.count_sent(b, a)];
+    let before = sent(story);
+    story.wait_for(ELECTION_TIME, &|story| sent(story) != before);
+    let (winner, voter) = if sent(story)[0] > before[0] { (a, b) } else { (b, a) };
+
+    // With a pre-vote, the real vote is the second reply.
+    let replies = story.one_of(&[1, 1, 2]);
+    wait_for_messages(story, voter, winner, replies);
+    story.separate(&[winner], &[voter]);
+    story.wait(ms(6)..ms(10));
+    (winner, voter)
+}
+
+/// How long a story waits for an election whose outcome no client can see.
+const ELECTION_TIME: Duration = ms(1_200);
+
+/// Waits until `sender` has sent `count` more messages to `receiver`. The last is still in flight.
+fn wait_for_messages<N: Store>(story: &mut Story<N>, sender: Addr, receiver: Addr, count: usize) {
+    let total = story.count_sent(sender, receiver) + count;
+    story.wait_for(ELECTION_TIME, &|story| story.count_sent(sender, receiver) >= total);
+}
+
+fn append_once<N: Store>(story: &mut Story<N>, client: u32, server: Addr, key: Key) {
+    story.ask(client, server, &|_| Op::Append { id: Id(client, 1), key, letter: '!' });
 }

@@ -1,6 +1,6 @@
 //! The fronts, the database, the clients and the promises of Price Tag.
 
-use super::support::empty_scenario;
+use super::support::{empty_scenario, probing};
 use challenges::given::price_tag::{Config, Database, Item, Op, Ret, Tag, Wire};
 use challenges::price_tag::Front;
 use node::{Addr, Node, OpId};
@@ -117,7 +117,7 @@ pub fn few_items() -> [Scenario<Shop>; 2] {
 
 /// A probe reads the item that was changed last. A message is at most 900 ms late.
 pub fn search() -> Search<Shop> {
-    let probe = Search::probing(|turn, front| {
+    let probe = probing(|turn, front| {
         let mut calls = turn.calls().iter().rev();
         let item = calls.find_map(|call| match call.op {
             Op::Change { item, .. } => Some(item),

@@ -1,6 +1,6 @@
 //! The desk, the suppliers, the customers and the promises of Trip Desk.
 
-use super::support::empty_scenario;
+use super::support::{empty_scenario, probing};
 use challenges::given::trip_desk::{Config, Msg, Op, Orders, Ret, Status, Supplier, Trip};
 use challenges::trip_desk::Desk;
 use node::{Addr, Ctx, LocalTime, Node, OpId};
@@ -169,7 +169,7 @@ pub fn with_queues(scenario: Scenario<Agency>, queues: u32, think: u64) -> Scena
 /// In a probe, the last customers of the first two queues come back. Each probe runs to the end,
 /// where the bookings are counted.
 pub fn search() -> Search<Agency> {
-    let probe = Search::probing(|turn, node| {
+    let probe = probing(|turn, node| {
         turn.past().next().filter(|_| node == DESK && turn.client < 2).map(|call| call.op)
     });
     probe.without_encoding().to_the_end(1.0)

@@ -1,6 +1,6 @@
 //! The servers, the view service, the clients and the promises of Understudy.
 
-use super::support::empty_scenario;
+use super::support::{empty_scenario, probing};
 use challenges::given::understudy::{Config, Key, Op, RequestId, Ret, ViewService};
 use challenges::understudy::Server;
 use node::{Addr, Node};
@@ -71,7 +71,7 @@ pub fn with_clients(clients: u32, keys: u64, think: u64) -> Scenario<Store> {
 
 /// A probe reads or changes counter 0. It restarts no server, because that could empty all copies.
 pub fn search() -> Search<Store> {
-    Search::probing(|turn, node| (node != SERVICE).then(|| operation(turn, 1, 0.4)))
+    probing(|turn, node| (node != SERVICE).then(|| operation(turn, 1, 0.4)))
         .sharing(SERVICE)
         .without_encoding()
 }

@@ -1,6 +1,6 @@
 //! The offices, the customers and the promises of Vouchers.
 
-use super::support::empty_scenario;
+use super::support::{empty_scenario, probing};
 use challenges::given::vouchers::{Config, Op, Ret};
 use challenges::vouchers::Office;
 use node::Addr;
@@ -67,7 +67,7 @@ pub fn new_customer(turn: &Turn<'_, Office>) -> Op {
 /// A probe takes all remaining vouchers, which reveals any that has two owners or none. Some
 /// customers come back.
 pub fn search() -> Search<Office> {
-    let probe = Search::probing(|turn, office| {
+    let probe = probing(|turn, office| {
         let back = turn.past().filter(|call| call.node == office).nth(turn.draw.below(6) as usize);
         Some(back.map_or(new_customer(turn), |call| call.op))
     });

@@ -52,7 +52,8 @@ impl<N: Node> Story<N> {
         })
     }
 
-    /// Starts keeping a copy of each message, for [`Story::repeat`] and [`Story::last_sent`].
+    /// Starts keeping a copy of each message, for [`Story::repeat`], [`Story::last_sent`] and
+    /// [`Story::count_sent`].
     pub fn keep_messages(&mut self) {
         self.tap();
     }
@@ -64,6 +65,15 @@ impl<N: Node> Story<N> {
         let sent = &self.world.core.net.tap.as_ref()?.sent;
         let (_, packet) = sent.iter().rfind(|(_, packet)| packet.from == from)?;
         Some(&packet.msg)
+    }
+
+    /// Counts the kept messages from `sender` to `receiver`, which leaves out those sent while the
+    /// link was cut. With this, a plot can stop an exchange halfway without reading its messages.
+    pub fn count_sent(&self, sender: Addr, receiver: Addr) -> usize {
+        let link = (self.index_of(sender) as u16, self.index_of(receiver) as u16);
+        let sent = self.world.core.net.tap.iter().flat_map(|tap| &tap.sent);
+        sent.filter(|(_, packet)| (packet.from, packet.to) == link)
+            .count()
     }
 
     /// Holds new messages from `senders` to `receivers` until [`Story::release`]. Messages that are
