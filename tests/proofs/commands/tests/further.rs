@@ -83,7 +83,7 @@ fn the_end_of_each_wrong_solution_has_its_name() {
 }
 
 #[test]
-fn a_foreign_mistake_says_what_it_costs_and_leaves_its_screens() {
+fn a_caught_foreign_mistake_leaves_its_screens() {
     let copy = toy("foreign_screens");
     let mistake = FURTHER
         .split("## ")
@@ -99,7 +99,7 @@ fn a_foreign_mistake_says_what_it_costs_and_leaves_its_screens() {
     );
     copy.lab("check foreign toy L1 --screens seen")
         .ends_with(0)
-        .has("costs points")
+        .has("toy: 1 of 1 mistakes are caught")
         .has("replays: 1, with a median of");
     let window = copy.read("seen/toy/L1.window.txt");
     assert!(

@@ -25,7 +25,8 @@ use lab_core::build::scratch::Scratch;
 use lab_core::run::regressions::{self, best_failure};
 use lab_core::run::testing::Settings;
 use lab_core::workbook::Workbook;
-use lab_core::workbook::manifest::{Lab, Stage};
+use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::points::Points;
 use lab_core::workbook::verdict::{TestResult, Verdict};
 use lab_learn::Replayer;
 use reports::Reports;
@@ -197,11 +198,8 @@ fn check_one(
 /// What happened to one lab's mistakes.
 #[derive(Default)]
 struct Tally {
-    caught_for_points: usize,
-    /// The IDs of the mistakes that were caught by an optional test, which earns a star instead of
-    /// points.
-    caught_for_stars: Vec<String>,
-    /// The IDs of the mistakes that no test caught.
+    caught: usize,
+    /// The IDs of the mistakes that cost no points.
     survivors: Vec<String>,
     reports: Reports,
 }
@@ -216,9 +214,12 @@ impl Tally {
         mistake: &WrongSolution,
         settings: &Settings,
     ) -> Result<String, Error> {
-        // A test that's missing, inconclusive or was stopped hasn't caught anything.
-        let caught_it =
-            |test: &&TestResult| matches!(test.verdict, Verdict::Failed | Verdict::Panicked);
+        // A test that's missing, inconclusive or was stopped hasn't caught anything. Neither has one
+        // that leaves the mistake all of its points, such as a star.
+        let caught_it = |test: &&TestResult| {
+            matches!(test.verdict, Verdict::Failed | Verdict::Panicked)
+                && test.max > Points::default()
+        };
         for stage in mutant.stages.iter().rev().copied() {
             let replayer = Replayer {
                 workbook,
@@ -234,16 +235,10 @@ impl Tally {
                 continue;
             };
 
-            let cost = if is_star(stage, test) {
-                self.caught_for_stars.push(mistake.id.clone());
-                "only a star"
-            } else {
-                self.caught_for_points += 1;
-                "points"
-            };
+            self.caught += 1;
             let faults = style::count(regressions::fault_count(test), "fault");
             let outcome = format!(
-                "caught by {} ({}, {faults}, {:.1} s), costs {cost}",
+                "caught by {} ({}, {faults}, {:.1} s)",
                 test.name, test.invariant, test.seconds
             );
             self.reports.add(&mistake.id, &replayer, result, settings)?;
@@ -255,27 +250,17 @@ impl Tally {
 
     /// Prints the totals, and returns true if enough mistakes were caught.
     fn report(&self, lab: &Lab) -> bool {
-        let caught = self.caught_for_points + self.caught_for_stars.len();
+        let caught = self.caught;
         let total = caught + self.survivors.len();
         if total == 0 {
             return true;
         }
 
-        let mut message = format!(
-            "{}: {caught} of {total} mistakes are caught, {} without the steps for stars",
-            lab.name, self.caught_for_points
-        );
-        if !self.caught_for_stars.is_empty() {
-            message += &format!("; only for a star: {}", self.caught_for_stars.join(", "));
-        }
+        let mut message = format!("{}: {caught} of {total} mistakes are caught", lab.name);
         if caught < total {
             message += &format!("; not caught: {}", self.survivors.join(", "));
         }
         let caught_enough = 100 * caught >= MIN_CAUGHT_PERCENT * total;
         report(caught_enough, "foreign", &message)
     }
-}
-
-fn is_star(stage: &Stage, test: &TestResult) -> bool {
-    stage.stars.iter().any(|star| star.name == test.name)
 }

@@ -216,7 +216,7 @@ fn groundwork_problems(stage: &Stage, results: &[TaskResult<'_>]) -> Vec<String>
         if tasks.len() > MAX_GROUNDWORK_TASKS {
             let tasks = tasks.join(", ");
             problems.push(format!(
-                "tasks {tasks} don't make any test pass: add a small test with `points = 0`"
+                "tasks {tasks} don't make any test pass: add a small test that passes sooner"
             ));
         }
         groundwork.extend(tasks);
