@@ -182,7 +182,7 @@ pub fn payments_survive_random_faults() {
     grade("H-I1", |t| theater().swarm(t, &[Wish::Pay], ms(3_000), 48));
 }
 
-/// This test isn't worth any points. It passes before `cancel` is written.
+/// This test already passes before `cancel` is written.
 #[test]
 pub fn a_new_order_is_charged() {
     grade("H-I1", |t| {

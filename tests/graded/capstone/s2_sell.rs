@@ -331,7 +331,7 @@ pub fn sales_survive_random_faults() {
     grade("H-I3", |t| theater().swarm(t, &[Wish::Buy], ms(3_000), 48));
 }
 
-/// This test isn't worth any points. It passes before `buy` is written.
+/// This test already passes before `buy` is written.
 #[test]
 pub fn all_seats_are_free_at_first() {
     grade("H-I3", |t| theater().script(t, |run| expect_sold(run, HAMLET, &[])));

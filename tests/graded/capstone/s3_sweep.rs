@@ -480,7 +480,7 @@ pub fn a_hundred_holds_end_in_time() {
     });
 }
 
-/// This test isn't worth any points. It passes before `write_reports` is written.
+/// This test already passes before `write_reports` is written.
 #[test]
 pub fn the_hold_of_a_crashed_process_ends() {
     grade("H-I5", |t| {

@@ -373,7 +373,7 @@ pub fn a_repeated_order_is_not_published_again() {
     });
 }
 
-/// This test isn't worth any points. It passes before `award_points` is written.
+/// This test already passes before `award_points` is written.
 #[test]
 pub fn a_sale_reaches_the_log() {
     grade("H-I7", |t| {

@@ -567,7 +567,7 @@ pub fn the_whole_shop_survives_random_faults() {
     grade("H-I11", |t| theater().swarm(t, wishes, ms(4_000), 24));
 }
 
-/// This test isn't worth any points. It passes before `stay_registered` is written.
+/// This test already passes before `stay_registered` is written.
 #[test]
 pub fn four_orders_at_once_are_admitted() {
     grade("H-I11", |t| {

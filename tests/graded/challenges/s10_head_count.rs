@@ -9,7 +9,7 @@ use challenges::given::head_count::Op;
 use challenges::head_count::Door;
 use node::Addr;
 use sim::judge::{Counts, Progress, Story};
-use sim::{After, Checker, Faults, Map, Scenario, Step, Strike, Violation, grade, ms, star};
+use sim::{After, Checker, Faults, Map, Scenario, Step, Strike, Violation, grade, ms};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 const SENSORS: Sensors = Sensors { think_ms: 400, reads: 0.3, repeats: 0.2, changes: &[1, 1, -1] };
@@ -94,7 +94,7 @@ pub fn head_count_stays_within_the_budget() {
 
 #[test]
 pub fn head_count_never_falls_back_to_an_old_count() {
-    star("MonotonicReads", |t| {
+    grade("MonotonicReads", |t| {
         let promises = (Promises, MonotonicReads::default());
         let long = [with_sensors(SENSORS).lasting(ms(6_000), ms(100)).asking_after_faults(ms(0))];
         t.stories(&long, promises.clone(), &[|story| overtaken(story, 1)], 4_000);

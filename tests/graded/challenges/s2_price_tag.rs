@@ -9,7 +9,7 @@ use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lo
 use challenges::given::price_tag::{Item, Op};
 use node::Addr;
 use sim::judge::{Plot, Progress, Search, Story};
-use sim::{FaultKind, Faults, Test, grade, ms, star};
+use sim::{FaultKind, Faults, Test, grade, ms};
 use std::time::Duration;
 
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(3_000) };
@@ -99,7 +99,7 @@ pub fn price_tag_stays_within_the_budget() {
 
 #[test]
 pub fn price_tag_works_with_a_very_late_row() {
-    star("NoOldPrice", |t| {
+    grade("NoOldPrice", |t| {
         let shop = with_items(SHOPPERS, 2, 2, 1_000).lasting(ms(4_500), ms(500));
         t.stories(&[shop], Promises::default(), &[very_late_row], 10_000);
     });
@@ -114,7 +114,6 @@ const MOST_LATE: Duration = ms(890);
 /// Reads race with changes. In the end, a front or a link may be gone, and the other fronts must
 /// still work.
 fn races(story: &mut Story<Shop>, failing: Failing) {
-    story.allow_late_timers();
     // Some designs wait out all leases after a start.
     let start = story.one_of(&[0, 0, 500, 1_300]);
     story.wait_until(ms(start));

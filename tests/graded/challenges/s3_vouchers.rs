@@ -8,7 +8,7 @@ use crate::support::{long_outages, long_partitions};
 use challenges::vouchers::Office;
 use node::Addr;
 use sim::judge::{Costs, Plot, Progress, Search, Story};
-use sim::{Faults, Scenario, Test, grade, ms, star};
+use sim::{Faults, Scenario, Test, grade, ms};
 
 /// So few vouchers that most runs use them all up.
 const FEW: u32 = 18;
@@ -102,7 +102,7 @@ pub fn vouchers_stay_within_the_budget() {
 
 #[test]
 pub fn vouchers_work_in_any_order_of_messages() {
-    star("NoVoucherTwice", |t| {
+    grade("NoVoucherTwice", |t| {
         t.search_orders(&offices(1), OneHolder::default(), &three_customers())
     });
 }

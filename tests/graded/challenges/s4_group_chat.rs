@@ -11,7 +11,7 @@ use challenges::given::group_chat::Op;
 use challenges::group_chat::Phone;
 use node::Addr;
 use sim::judge::{Costs, Plot, Progress, Story};
-use sim::{After, Faults, Scenario, Strike, Test, grade, ms, star};
+use sim::{After, Faults, Scenario, Strike, Test, grade, ms};
 
 const USERS: Users = Users { think_ms: 300, posts: 0.4, tries: u32::MAX };
 /// About 280 posts, as in the budget test, with reads in between.
@@ -98,12 +98,11 @@ pub fn group_chat_stays_within_the_budget() {
 
 #[test]
 pub fn group_chat_works_in_any_order_of_messages() {
-    star("CausalOrder", |t| {
+    grade("CausalOrder", |t| {
         for scope in question_and_reply() {
             t.search_orders(&phones(), QuestionFirst::default(), &scope);
         }
-        // In the steps that are worth points, a user never retries an operation after starting the
-        // next one. Here a user does.
+        // In the other steps, a user never retries an operation after starting the next one.
         let impatient = with_users(phones(), Users { tries: 1, ..USERS });
         t.stories(&[impatient], (Promises::default(), AFTER_FAULTS), &[overtaken_retry], 20_000);
     });

@@ -8,7 +8,7 @@ use crate::support::{Failing, disturb, episodes, interrupt, sit_out};
 use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
 use crate::support::{long_outages, long_partitions};
 use sim::judge::{Plot, Progress, Search, Story};
-use sim::{Checker, Faults, Set, Step, Test, Violation, grade, ms, star};
+use sim::{Checker, Faults, Set, Step, Test, Violation, grade, ms};
 use std::sync::Mutex;
 
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(2_000) };
@@ -98,7 +98,7 @@ pub fn trip_desk_stays_within_the_budget() {
 
 #[test]
 pub fn trip_desk_compensates_when_a_supplier_sells_out() {
-    star("AllOrNothing", |t| {
+    grade("AllOrNothing", |t| {
         let scenario = with_hasty_customers(with_customers(popular_agency()));
         let mixes = lossy().into_iter().chain(crashing());
         t.judge(&under(&scenario, mixes), (WITH_FAULTS, PROGRESS), 400);
@@ -107,7 +107,7 @@ pub fn trip_desk_compensates_when_a_supplier_sells_out() {
 
 #[test]
 pub fn trip_desk_serves_a_crowd() {
-    star("AllOrNothing", |t| {
+    grade("AllOrNothing", |t| {
         // A restart during a long partition finds many open trips.
         let both = |faults| Faults { crash: 0.1, down_for: ms(1)..ms(30), ..faults };
         let both = long_partitions().into_iter().map(both);

@@ -7,7 +7,7 @@ use crate::support::first_come::{
 use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
 use crate::support::{long_outages, long_partitions};
 use sim::judge::{Linearizable, Progress};
-use sim::{After, Faults, Strike, grade, ms, star};
+use sim::{After, Faults, Strike, grade, ms};
 
 const JUDGE: (Linearizable<Names>, Progress) =
     (Linearizable(Names), Progress { invariant: "Progress", within: ms(2_000) });
@@ -86,5 +86,5 @@ pub fn first_come_stays_within_the_budget() {
 
 #[test]
 pub fn first_come_works_in_any_order_of_messages() {
-    star("Linearizable", |t| t.search_orders(&registrars(), OneOwner::default(), &three_claims()));
+    grade("Linearizable", |t| t.search_orders(&registrars(), OneOwner::default(), &three_claims()));
 }

@@ -5,9 +5,9 @@ use crate::support::checkers::{self, Duty};
 use crate::support::drawing::parse;
 use crate::support::grading::{self, BUG_CAUGHT, NO_FALSE_ALARM};
 use crate::support::referee::Promise;
-use crate::support::runs::Suite;
+use crate::support::runs::{Check, Suite};
 use dist_testing::{Call, Dice, Faults, Op, Request, Turn, checker};
-use sim::grade;
+use sim::{Test, grade};
 
 const NO_PHANTOM: Duty =
     Duty { promises: &[Promise::NoPhantom], false_alarm_test: "no_phantom_raises_no_false_alarm" };
@@ -90,9 +90,7 @@ fn no_phantom_raises_no_false_alarm() {
 
 #[test]
 fn no_phantom_catches_every_violation() {
-    grade(BUG_CAUGHT, |t| {
-        checkers::rejects_histories(t, checker::no_phantom, NO_PHANTOM, &examples());
-    });
+    grade(BUG_CAUGHT, |t| catches_every_violation(t, checker::no_phantom, NO_PHANTOM));
 }
 
 #[test]
@@ -104,9 +102,7 @@ fn no_comeback_raises_no_false_alarm() {
 
 #[test]
 fn no_comeback_catches_every_violation() {
-    grade(BUG_CAUGHT, |t| {
-        checkers::rejects_histories(t, checker::no_comeback, NO_COMEBACK, &examples());
-    });
+    grade(BUG_CAUGHT, |t| catches_every_violation(t, checker::no_comeback, NO_COMEBACK));
 }
 
 #[test]
@@ -118,21 +114,29 @@ fn no_loss_raises_no_false_alarm() {
 
 #[test]
 fn no_loss_catches_every_violation() {
-    grade(BUG_CAUGHT, |t| {
-        checkers::rejects_histories(t, checker::no_loss, NO_LOSS, &examples());
-    });
+    grade(BUG_CAUGHT, |t| catches_every_violation(t, checker::no_loss, NO_LOSS));
 }
 
 #[test]
 fn the_checker_accepts_real_runs() {
-    // This workload is weak on purpose, because writing a good one is stage 2.
+    grade(NO_FALSE_ALARM, |t| grading::accepts_correct_boards(t, simple_suite(checker::check)));
+}
+
+/// Passes if `check` finds every violation of its promise, without any false alarm.
+#[track_caller]
+fn catches_every_violation(t: &mut Test, check: Check, duty: Duty) {
+    checkers::rejects_histories(t, check, duty, &examples());
+    // `the_checker_accepts_real_runs` has no points of its own to lose.
+    grading::accepts_correct_boards(t, simple_suite(check));
+}
+
+/// This workload is weak on purpose, because writing a good one is stage 2.
+fn simple_suite(check: Check) -> Suite {
     fn next(turn: &Turn<'_>, dice: &mut Dice) -> Option<Request> {
         let job = 100 * turn.client + turn.nth / 3;
         let op = [Op::Add(job), Op::List, Op::Finish(job)][turn.nth as usize % 3];
         Some(Request { server: dice.below(3), op, after: dice.ms_up_to(200) })
     }
     let faults = |_: &mut Dice| Faults { drop: 0.5, ..Faults::NONE };
-    grade(NO_FALSE_ALARM, |t| {
-        grading::accepts_correct_boards(t, Suite { check: checker::check, next, faults });
-    });
+    Suite { check, next, faults }
 }

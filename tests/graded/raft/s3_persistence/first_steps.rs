@@ -1,4 +1,4 @@
-//! Tests that aren't worth any points. They pass before the stage is complete.
+//! Small tests that pass before the stage is complete.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! Tests without points, which pass before the stage is complete.
+//! Small tests that pass before the stage is complete.
 
 use super::*;
 
