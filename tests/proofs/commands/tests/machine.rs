@@ -200,11 +200,39 @@ toy-yours = []
         "members = [",
         r#"members = ["tests/exercises/bench", "#,
     );
-    copy.write(".cargo/config.toml", r#"build.rustflags = ["-Dwarnings"]"#);
+    // Cargo has had the second setting since Rust 1.97.
+    let config = r#"build = { rustflags = ["-Dwarnings"], warnings = "deny" }"#;
+    copy.write(".cargo/config.toml", config);
     copy.lab("bench toy")
         .ends_with(0)
         .has("variable does not need to be mutable")
         .has("measured 7");
+}
+
+#[cfg(unix)]
+#[test]
+fn no_variable_overrides_the_profiles_or_denies_warnings() {
+    use std::os::unix::fs::PermissionsExt;
+    let copy = Copy::solved("cargo_variables");
+    let cargo = env!("CARGO");
+    copy.write(
+        "cargo",
+        &format!("#!/bin/sh\nenv >>\"$0.env\"\nexec '{cargo}' \"$@\"\n"),
+    );
+    fs::set_permissions(copy.path("cargo"), fs::Permissions::from_mode(0o755)).unwrap();
+
+    let unwanted = [
+        "CI=true",
+        "TF_BUILD=True",
+        "CARGO_INCREMENTAL=0",
+        "CARGO_BUILD_WARNINGS=deny",
+    ];
+    let mut command = copy.command("test toy 1");
+    command.envs(unwanted.map(|setting| setting.split_once('=').unwrap()));
+    let output = command.env("CARGO", copy.path("cargo")).output().unwrap();
+    crate::support::Said::of(output).ends_with(0);
+    let seen = copy.read("cargo.env");
+    assert_eq!(seen.lines().find(|line| unwanted.contains(line)), None);
 }
 
 #[test]

@@ -14,7 +14,8 @@ pub fn build_in(command: &mut Command, dir: &Path) {
 }
 
 /// Returns a command for the cargo that started this program. It doesn't inherit the variables that
-/// describe our own package, or the user's settings that would garble our output.
+/// describe our own package, or the user's settings that would garble our output or override our
+/// profiles.
 pub fn command() -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     for (name, _) in std::env::vars_os() {
@@ -31,6 +32,14 @@ pub fn command() -> Command {
             command.env_remove(name);
         }
     }
+
+    // Each of these turns incremental builds off, whatever the profile says. The first two only do
+    // that since Rust 1.99.
+    for name in ["CI", "TF_BUILD", "CARGO_INCREMENTAL"] {
+        command.env_remove(name);
+    }
+    // A half-finished lab has warnings, and has to build even with `build.warnings = "deny"`.
+    command.env("CARGO_BUILD_WARNINGS", "warn");
 
     // A cargo config could silence the output, or ask for a progress bar that overwrites our lines.
     command
