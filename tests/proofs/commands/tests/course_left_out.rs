@@ -152,8 +152,22 @@ fn what_holds_no_work_needs_no_look() {
         .has("2 students: 2 to grade");
 }
 
+/// Comparing each of these files with every other one would take far longer than the test suite.
 #[test]
-fn a_row_that_needs_a_look_has_no_grade_in_any_file() {
+fn a_submission_with_thousands_of_files_is_read() {
+    let class = Class::new("left_out_many");
+    let mut files = vec![("toy/src/lib.rs".to_string(), class.reference())];
+    files.extend((0..20_000).map(|n| (format!("toy/src/m{n}.rs"), format!("fn f{n}() {{}}"))));
+    let files = Vec::from_iter(files.iter().map(|(name, text)| (name.as_str(), text)));
+    class.hand_in_bytes("ann.zip", &zip(&files, false));
+    class
+        .grade("--dry-run")
+        .ends_with(1)
+        .has("declares it with `mod`: src/m0.rs");
+}
+
+#[test]
+fn a_row_that_needs_a_look_has_no_grade_in_any_gradebook() {
     let class = Class::new("left_out_numbers");
     class.copy.write("list", "Name,ID\nann,7\n");
     class.hand_in("ann/src/lib.rs", &class.reference());

@@ -9,6 +9,7 @@ use super::skeleton::{Skeleton, Work, is_same_text};
 use super::tree;
 use crate::text::listed;
 use lab::rust_text;
+use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
@@ -71,6 +72,7 @@ pub fn is_own_program(path: &[String], bytes: &[u8], skeleton: &Skeleton) -> boo
 /// Returns a doubt if `work` has Rust files in `src` that no other file declares. Separate programs
 /// and duplicates of the lab's files don't count.
 pub fn describe_undeclared(work: &Work, skeleton: &Skeleton) -> Option<String> {
+    let declarations = Declarations::find(work);
     let is_left_out = |path: &Path, bytes: &[u8]| {
         let parts: Vec<String> = path
             .iter()
@@ -85,7 +87,7 @@ pub fn describe_undeclared(work: &Work, skeleton: &Skeleton) -> Option<String> {
         parts.last().is_some_and(|name| tree::is_rust(name))
             && path.starts_with("src")
             && !skeleton.files.contains_key(path)
-            && !is_declared(work, path)
+            && !declarations.cover(path)
             && !skeleton.files.keys().any(is_copy_of)
             && !is_own_program(&parts, bytes, skeleton)
     };
@@ -105,39 +107,69 @@ pub fn describe_undeclared(work: &Work, skeleton: &Skeleton) -> Option<String> {
     ))
 }
 
-/// Returns true if another file declares `path` with `mod`, or names it in a string, as `#[path]`
-/// and `include!` do.
-fn is_declared(work: &Work, path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let quoted = [format!("\"{name}\""), format!("/{name}\"")];
-    let names_file = |token: &&str| quoted.iter().any(|suffix| token.contains(suffix));
-
-    work.files
-        .iter()
-        .filter(|(other, _)| *other != path && other.extension() == Some(OsStr::new("rs")))
-        .any(|(other, bytes)| {
-            let text = String::from_utf8_lossy(bytes).replace('\u{feff}', "");
-            let tokens = rust_text::words(&text);
-            (name.ends_with(".rs") && declares_module(other, &tokens, path))
-                || tokens.iter().any(names_file)
-        })
+/// The ways in which a submission's Rust files refer to other files.
+#[derive(Default)]
+struct Declarations {
+    /// For each `mod NAME;`, the [module](module_of) that has it, and the name.
+    file_modules: BTreeSet<(PathBuf, String)>,
+    /// For each `mod NAME {`, the module of the file that has it, and the name.
+    inline_modules: BTreeSet<(PathBuf, String)>,
+    /// The last part of each string, which may name a file for `#[path]` or `include!`, and the
+    /// file that has the string.
+    strings: BTreeSet<(String, PathBuf)>,
 }
 
-/// Returns true if the `tokens` of the file `ancestor` declare the module in `path`. Any modules in
-/// between must be inline: for `src/a/b.rs`, `lib.rs` needs `mod a {` and `mod b;`.
-fn declares_module(ancestor: &Path, tokens: &[&str], path: &Path) -> bool {
-    let has_mod = |name: &OsStr, next: &str| {
-        let name = name.to_string_lossy();
-        tokens
-            .windows(3)
-            .any(|window| window == ["mod", &name, next])
-    };
-    let module = module_of(path);
-    let Ok(relative) = module.strip_prefix(module_of(ancestor)) else {
-        return false;
-    };
-    let mut names = relative.iter();
-    names.next_back().is_some_and(|last| has_mod(last, ";")) && names.all(|name| has_mod(name, "{"))
+impl Declarations {
+    fn find(work: &Work) -> Declarations {
+        let mut found = Declarations::default();
+        for (path, bytes) in &work.files {
+            if path.extension() != Some(OsStr::new("rs")) {
+                continue;
+            }
+
+            let text = String::from_utf8_lossy(bytes).replace('\u{feff}', "");
+            let tokens = rust_text::words(&text);
+            for window in tokens.windows(3) {
+                let modules = match window {
+                    ["mod", _, ";"] => &mut found.file_modules,
+                    ["mod", _, "{"] => &mut found.inline_modules,
+                    _ => continue,
+                };
+                modules.insert((module_of(path), window[1].to_string()));
+            }
+
+            let names = tokens.iter().filter_map(|token| {
+                let (string, _) = token.rsplit_once('"')?;
+                string.rsplit(['"', '/']).next()
+            });
+            let strings = names.map(|name| (name.to_string(), path.clone()));
+            found.strings.extend(strings);
+        }
+        found
+    }
+
+    /// Returns true if another file declares `path` with `mod`, or names it in a string.
+    fn cover(&self, path: &Path) -> bool {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let is_named = self
+            .strings
+            .range((name.to_string(), PathBuf::new())..)
+            .take_while(|(string, _)| *string == name)
+            .any(|(_, file)| file != path);
+        is_named || (name.ends_with(".rs") && self.has_module(&module_of(path)))
+    }
+
+    /// Returns true if the file of an ancestor declares `module`. Any modules in between must be
+    /// inline: for `src/a/b`, `lib.rs` needs `mod a {` and `mod b;`.
+    fn has_module(&self, module: &Path) -> bool {
+        module.ancestors().skip(1).any(|ancestor| {
+            let key = |name: &OsStr| (ancestor.into(), name.to_string_lossy().into_owned());
+            let mut names = module.strip_prefix(ancestor).unwrap_or(module).iter();
+            let last = names.next_back();
+            last.is_some_and(|last| self.file_modules.contains(&key(last)))
+                && names.all(|name| self.inline_modules.contains(&key(name)))
+        })
+    }
 }
 
 /// Returns `src/a` for both `src/a.rs` and `src/a/mod.rs`, and `src` for `src/lib.rs`.
