@@ -103,8 +103,13 @@ fn copied_graded_tests_earn_no_points_for_own_tests() {
         class.hand_in(&format!("{student}/tests/mine.rs"), &tests);
     }
     class
-        .grade("--no-sandbox")
+        .grade("--no-sandbox --report gradescope")
         .has("ann  27 of 30 points")
         .has("bo  30 of 30 points")
         .has("copies of graded tests in tests/mine.rs earn no points: the_largest_is_found");
+    let gradescope = class.copy.read("results/students/ann/gradescope.json");
+    assert!(
+        gradescope.contains("copies of graded tests"),
+        "{gradescope}"
+    );
 }

@@ -1,4 +1,4 @@
-//! Whatever the grader leaves out or cannot be sure of makes the row need a look, and such a row has no number in any file.
+//! Whatever the grader leaves out or cannot be sure of makes the row need a look, and such a row has no number in any gradebook.
 
 use crate::support::class::{Class, zip};
 use serde_json::Value;
@@ -193,14 +193,12 @@ fn a_row_that_needs_a_look_has_no_grade_in_any_gradebook() {
         "{table}"
     );
     let gradescope: Value = serde_json::from_str(&read("students/ann/gradescope.json")).unwrap();
+    // Gradescope publishes a score in any case, so it gets the one that the tested code earned.
+    let output = gradescope["output"].to_string();
+    assert_eq!(gradescope["score"], 10);
     assert!(
-        gradescope["score"] == 0 && gradescope["output"].to_string().contains("not your grade"),
-        "{gradescope}"
-    );
-    assert!(
-        gradescope["tests"][0]["output"]
-            .to_string()
-            .contains("lib_final.rs")
+        output.contains("may not be your grade") && output.contains("lib_final.rs"),
+        "{output}"
     );
     for results in ["results", "all"] {
         assert!(

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 /// Returns Gradescope's `results.json`, with an entry for each test.
 pub fn render_gradescope(record: &Record) -> String {
-    if record.needs_a_look() {
+    if record.needs_a_look() && record.report.is_none() {
         // The format requires a score, so we report 0 and explain that it isn't a grade.
         return json!({
             "score": 0,
@@ -40,13 +40,21 @@ pub fn render_gradescope(record: &Record) -> String {
         }
     }
 
+    let points = format!("{} of {} points", record.points, record.max);
     let summary = match record.status {
-        Status::Graded => format!("{} of {} points", record.points, record.max),
+        Status::Graded if record.note.is_empty() => points,
+        Status::Graded => format!("{points}\n{}", record.note),
+        Status::NeedsALook => format!(
+            "{points} for the code that was tested, which may not be your grade. Fix this and \
+             submit again, or ask your instructor:\n{}",
+            record.note
+        ),
         status => format!("{}: {}", status.label(), record.note),
     };
     json!({
         "score": record.points,
         "execution_time": record.seconds,
+        "extra_data": { "needs_a_look": record.needs_a_look() },
         "output": summary,
         // The default is HTML, which would swallow a type such as `Vec<u64>`.
         "output_format": "text",
