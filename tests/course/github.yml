@@ -13,6 +13,9 @@ on:
       prefix:
         description: The prefix of the students' repository names, such as `lock-` for `lock-ann`
         required: true
+      deadline:
+        description: The last push before this time counts. Include the time zone, as in `2027-03-01 23:59:59 -0500`
+        required: true
 permissions:
   contents: read
 env:
@@ -48,12 +51,28 @@ jobs:
         env:
           GH_TOKEN: ${{ secrets.CLASS_TOKEN }}
           PREFIX: ${{ inputs.prefix }}
+          DEADLINE: ${{ inputs.deadline }}
         run: |
+          [[ $DEADLINE =~ :[0-9]{2}\ ?(Z|UTC|[+-][0-9]{2}:?[0-9]{2})$ ]] || { echo "The deadline needs a time and a time zone, as in 2027-03-01 23:59:59 -0500."; exit 2; }
+          deadline=$(date --utc --date "$DEADLINE" +%FT%TZ)
           mkdir handed-in
-          gh repo list "$GITHUB_REPOSITORY_OWNER" --limit 5000 --json name --jq '.[].name' >names
-          while read -r name; do
-            case $name in "$PREFIX"*) gh repo clone "$GITHUB_REPOSITORY_OWNER/$name" "handed-in/${name#"$PREFIX"}" -- --depth 1 ;; esac
-          done <names
+          gh repo list "$GITHUB_REPOSITORY_OWNER" --limit 5000 --json name,pushedAt --jq '.[] | "\(.name) \(.pushedAt)"' >repositories
+          while read -r name pushed; do
+            [[ $name == "$PREFIX"* ]] || continue
+            repository=$GITHUB_REPOSITORY_OWNER/$name dir=handed-in/${name#"$PREFIX"}
+            gh repo clone "$repository" "$dir" -- --depth 1
+            [[ $pushed > $deadline ]] || continue
+            # Students choose their commits' dates, so we go by GitHub's record of the pushes. It lists the newest first.
+            gh api --paginate --method GET "repos/$repository/activity" -f ref="$(git -C "$dir" symbolic-ref HEAD)" --jq '.[] | "\(.timestamp) \(.after)"' >pushes
+            commit=$(awk -v deadline="$deadline" '$1 <= deadline && $2 !~ /^0+$/ { print $2; exit }' pushes)
+            if [ -n "$commit" ]; then
+              git -C "$dir" -c credential.helper='!gh auth git-credential' fetch --depth 1 origin "$commit"
+              git -C "$dir" checkout --quiet "$commit"
+            else
+              # The row then needs a look, and its note names this file.
+              rm -rf "$dir" && mkdir "$dir" && echo "$pushed" >"$dir/no-push-before-the-deadline.txt"
+            fi
+          done <repositories
       - name: Grade one part
         env:
           LAB: ${{ inputs.lab }}
@@ -61,6 +80,7 @@ jobs:
           SEED_KEY: ${{ secrets.SEED_KEY }}
           PART: ${{ matrix.part }}
         run: |
+          [ -n "$SEED_KEY" ] || { echo "Add a repository secret called SEED_KEY, with any string of 8 or more characters."; exit 2; }
           printf %s "$SEED_KEY" >"$RUNNER_TEMP/seed.key"
           unset SEED_KEY
           # Exit code 1 means that a student needs a look. The results table says why.

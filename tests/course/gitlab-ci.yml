@@ -23,8 +23,11 @@ grade:
       [ "$CI_PROJECT_VISIBILITY" = private ] || { echo "Make this project private: it has the reference solutions, and will have the grades."; exit 2; }
     - |
       [ -f rust-toolchain.toml ] || [ -f rust-toolchain ] || { echo "This course hasn't recorded its version of Rust. Run 'cargo lab course rust VERSION', and commit rust-toolchain.toml."; exit 2; }
-    - rustup toolchain install
-    - apt-get update -qq && apt-get install -y -qq bubblewrap
+    - |
+      [ -f "$SEED_KEY" ] || { echo "Add a CI variable of type File called SEED_KEY, with any secret string of 8 or more characters."; exit 2; }
+    # These mustn't fail with exit code 1, which the job allows.
+    - rustup toolchain install || exit 2
+    - apt-get update -qq && apt-get install -y -qq bubblewrap || exit 2
   script:
     - cargo lab course grade handed-in "$LAB" ${STAGES:+--stages "$STAGES"} ${ROSTER:+--roster "$ROSTER"} --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --seed-key "$SEED_KEY" --out "parts/$CI_NODE_INDEX"
   # Exit code 1 means that a student needs a look. The results table says why.
@@ -40,7 +43,7 @@ merge:
   stage: merge
   when: always
   before_script:
-    - rustup toolchain install
+    - rustup toolchain install || exit 2
   script:
     - cargo lab course merge parts/* --out results ${REPORT:+--report "$REPORT"}
   allow_failure:

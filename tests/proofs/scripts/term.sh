@@ -120,13 +120,13 @@ week_2() {
 #!/bin/sh
 # Answers for GitHub, with the repositories beside this folder.
 case $2 in
-  list) printf '%s\n' ds-ann ds-cy ds-di ds-ed other ;;
+  list) printf '%s 2027-03-01T12:00:00Z\n' ds-ann ds-cy ds-di ds-ed other ;;
   clone) git clone --quiet "$(dirname "$0")/../${3#*/ds-}" "$4" ;;
 esac
 END
   chmod +x ../bin/gh
   export LAB=week-2 ROSTER=$given/canvas.csv REPORT=canvas
-  PATH=$place/bin:$PATH PREFIX=ds- GITHUB_REPOSITORY_OWNER=class bash -ec "$(github_step Fetch)"
+  PATH=$place/bin:$PATH PREFIX=ds- DEADLINE='2027-03-01 23:59:59 -0500' GITHUB_REPOSITORY_OWNER=class bash -ec "$(github_step Fetch)"
   for part in 1 2; do
     PART=$part PARTS=2 RUNNER_TEMP=$place SEED_KEY="a secret text" bash -ec "$(github_step Grade)"
   done

@@ -97,7 +97,7 @@ fn the_graders_install_the_recorded_rust_or_say_how_to_record_one() {
     let gitlab = gitlab
         .lines()
         .map(|line| line.trim_start_matches([' ', '-']));
-    let gitlab = gitlab.filter(|line| line.starts_with("[ -f") || line.starts_with("rustup"));
+    let gitlab = gitlab.filter(|line| line.starts_with("[ -f rust") || line.starts_with("rustup"));
     let gradescope = read("gradescope/setup.sh");
     let gradescope = gradescope.split_once("# An editor").unwrap().0;
     let scripts = [
@@ -121,6 +121,85 @@ fn the_graders_install_the_recorded_rust_or_say_how_to_record_one() {
             .ends_with(0)
             .has("rustup toolchain install.");
     }
+}
+
+#[test]
+fn gitlab_fails_if_it_cannot_install_rust_and_both_need_a_key() {
+    let copy = Copy::of_the_workbook("ready_failures");
+    let gitlab = read("gitlab-ci.yml");
+    let lines = || {
+        gitlab
+            .lines()
+            .map(|line| line.trim_start_matches([' ', '-']))
+    };
+    let installs = Vec::from_iter(lines().filter(|line| line.starts_with("rustup")));
+    assert_eq!(installs.len(), 2);
+    for line in installs {
+        // The jobs allow exit code 1.
+        run(&copy, &format!("rustup() {{ return 1; }}\n{line}"), &[]).ends_with(2);
+    }
+
+    let check = lines()
+        .find(|line| line.starts_with("[ -f \"$SEED_KEY"))
+        .unwrap();
+    for script in [check, &step("github.yml", "Grade one part")] {
+        run(&copy, script, &[("SEED_KEY", "")])
+            .ends_with(2)
+            .has("called SEED_KEY");
+    }
+}
+
+#[test]
+fn github_grades_the_last_push_before_the_deadline() {
+    let class = Class::new("ready_deadline");
+    let origin = Copy {
+        root: class.copy.path("origin"),
+    };
+    origin.write("src/lib.rs", &class.doing("// on time"));
+    origin.commit("On time");
+    origin.write("src/lib.rs", &class.doing("// latest"));
+    origin.commit("Late");
+
+    // The deadline is at 04:59:59 UTC. Ann pushed on both sides of it, Bo before, and Cy after.
+    let gh = r#"gh() {
+        late="2027-03-02T05:00:00Z $(git -C origin rev-parse HEAD)"
+        case "$*" in
+          "repo list"*) printf '%s\n' "ds-ann ${late% *}" "ds-bo 2027-03-02T04:59:59Z" "ds-cy ${late% *}" "other ${late% *}" ;;
+          "repo clone"*) git clone --quiet --depth 1 "file://$PWD/origin" "$4" ;;
+          api*ds-ann/activity*) printf '%s\n' "$late" "2027-03-02T04:59:59Z $(git -C origin rev-parse HEAD~)" ;;
+          api*ds-cy/activity*) echo "$late" ;;
+          *) return 9 ;;
+        esac
+    }"#;
+    let script = format!("{gh}\n{}", step("github.yml", "Fetch what was handed in"));
+    let fetch = |deadline| {
+        let owner = ("GITHUB_REPOSITORY_OWNER", "class");
+        run(
+            &class.copy,
+            &script,
+            &[owner, ("PREFIX", "ds-"), ("DEADLINE", deadline)],
+        )
+    };
+    fetch("2027-03-01").ends_with(2).has("time zone");
+    fetch("2027-03-01 23:59:59 -0500").ends_with(0);
+
+    assert!(
+        class
+            .copy
+            .read("handed-in/ann/src/lib.rs")
+            .contains("// on time")
+    );
+    assert!(
+        class
+            .copy
+            .read("handed-in/bo/src/lib.rs")
+            .contains("// latest")
+    );
+    class
+        .copy
+        .lab("course grade handed-in toy --dry-run")
+        .has("no-push-before-the-deadline.txt")
+        .has("3 students: 2 to grade, 0 nothing handed in, 1 needs a look");
 }
 
 #[test]
