@@ -167,6 +167,81 @@ fn a_result_is_written_for_other_graders_and_tells_no_key() {
     );
 }
 
+/// Returns the ID of the seed key that `student` was graded with.
+fn key_of(class: &Class, results: &str, student: &str) -> String {
+    let result = class.result(results, student);
+    result["report"]["seed_key_id"].as_str().unwrap().into()
+}
+
+#[test]
+fn the_first_run_creates_a_seed_key_and_later_ones_keep_it() {
+    let class = Class::new("course_own_key");
+    class.hand_in("ann/src/lib.rs", &class.reference());
+    class.grade("--stages 1 --dry-run").ends_with(0);
+    assert!(!class.copy.path("results").exists());
+
+    class.grade("--no-sandbox --stages 1").ends_with(0);
+    let id = key_of(&class, "results", "ann");
+    assert_ne!(id, "public");
+    let key = class.copy.read(&format!("results/seed-{id}.key"));
+    let mut grep = std::process::Command::new("grep");
+    grep.args(["-rlF", key.trim(), "results"]);
+    let files = grep.current_dir(&class.copy.root).output().unwrap().stdout;
+    assert_eq!(files, format!("results/seed-{id}.key\n").into_bytes());
+
+    // Another section gets the same key, which then survives a merge.
+    std::fs::rename(class.copy.path("in/ann"), class.copy.path("in/bo")).unwrap();
+    class
+        .grade("--no-sandbox --stages 1 --out other")
+        .ends_with(0);
+    class
+        .copy
+        .lab("course merge results other --out all")
+        .ends_with(0);
+    for part in ["results", "other"] {
+        std::fs::remove_dir_all(class.copy.path(part)).unwrap();
+    }
+    class
+        .grade("--no-sandbox --stages 1 --out all")
+        .ends_with(0)
+        .has("(as before)");
+    assert_eq!(key_of(&class, "all", "bo"), id);
+
+    class
+        .grade("--no-sandbox --stages 1 --out all --new-key")
+        .ends_with(0);
+    assert_ne!(key_of(&class, "all", "bo"), id);
+    assert_eq!(class.copy.read(&format!("all/seed-{id}.key")), key);
+}
+
+#[test]
+fn results_that_used_the_public_seeds_stay_on_them() {
+    let class = Class::new("course_public_seeds");
+    let course = r#"{"version":1,"lab":"toy","seed_key_id":"public","shard":{"number":1,"of":1},"students":["ann"]}"#;
+    let stages = r#"[{"stage":1,"title":"","points":10,"max":10},{"stage":2,"title":"","points":17,"max":20}]"#;
+    let result = format!(
+        r#"{{"version":1,"student":"ann","status":"graded","note":"","lab":"toy","points":27,"max":30,"stages":{stages},"tries":[],"seconds":1,"inputs":""}}"#
+    );
+    class.copy.write("results/course.json", course);
+    class
+        .copy
+        .write("results/students/ann/result.json", &result);
+    class.hand_in("bo/src/lib.rs", &class.reference());
+    class.grade("--no-sandbox").ends_with(0);
+    assert_eq!(key_of(&class, "results", "bo"), "public");
+}
+
+#[test]
+fn a_lab_may_include_its_readme() {
+    let class = Class::new("course_readme");
+    let code = class.reference() + "#[doc = include_str!(\"../README.md\")]\npub mod about {}\n";
+    class.hand_in("ann/src/lib.rs", &code);
+    class
+        .grade("--no-sandbox --stages 1")
+        .ends_with(0)
+        .has("10 of 10 points");
+}
+
 #[test]
 fn without_a_sandbox_nothing_is_run() {
     let class = Class::new("course_refused");
@@ -176,7 +251,7 @@ fn without_a_sandbox_nothing_is_run() {
     Said::of(output)
         .ends_with(3)
         .has("`bwrap` isn't on the PATH")
-        .has("--no-sandbox");
+        .has("Install bubblewrap");
     assert!(!class.copy.path("results").exists());
     for (line, text) in [
         ("course grade in", "needs the directory"),

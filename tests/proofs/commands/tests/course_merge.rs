@@ -6,12 +6,19 @@ use std::fs;
 #[test]
 fn parts_of_a_class_are_put_together() {
     let class = Class::new("course_parts");
+    class
+        .grade("--shard 1/2")
+        .ends_with(2)
+        .has("need the same seed key");
+    class.copy.write("shared", "the parts' key");
     for name in ["a", "b", "c"] {
         class.hand_in(&format!("{name}/src/lib.rs"), &class.reference());
     }
     for part in 1..=2 {
         class
-            .grade(&format!("--no-sandbox --shard {part}/2 --out part{part}"))
+            .grade(&format!(
+                "--no-sandbox --seed-key shared --shard {part}/2 --out part{part}"
+            ))
             .ends_with(0);
     }
     let names = |results: &str| -> Vec<String> {
@@ -88,11 +95,12 @@ fn the_results_of_another_lab_are_not_replaced() {
 /// A class whose students have changed nothing, so that nothing is compiled. `a` is in part 1 of 2, and `c` in part 2.
 fn unchanged(name: &str) -> Class {
     let class = Class::new(name);
+    class.copy.write("shared", "the parts' key");
     for name in ["a", "c"] {
         class.hand_in(&format!("{name}/src/lib.rs"), &class.skeleton());
     }
     class
-        .grade("--no-sandbox --shard 1/2 --out one")
+        .grade("--no-sandbox --seed-key shared --shard 1/2 --out one")
         .ends_with(0);
     class
 }
@@ -126,7 +134,7 @@ fn parts_that_were_graded_differently_are_refused() {
         (
             &|class| class.copy.write("key", "12345678"),
             "--seed-key key",
-            "the seed key's ID (public and ",
+            "the seed key's ID (",
         ),
         (
             &|class| class.copy.write("list", "Name\na\nc\n"),
@@ -138,7 +146,9 @@ fn parts_that_were_graded_differently_are_refused() {
         let class = unchanged("merge_unlike");
         change(&class);
         class
-            .grade(&format!("--no-sandbox --shard 2/2 --out two {options}"))
+            .grade(&format!(
+                "--no-sandbox --seed-key shared --shard 2/2 --out two {options}"
+            ))
             .ends_with(0);
         class
             .copy
@@ -157,12 +167,12 @@ fn parts_from_two_machines_fit_and_two_results_of_one_student_do_not() {
         .copy
         .write(tests, &other.copy.read(tests).replace('\n', "\r\n"));
     other
-        .grade("--no-sandbox --shard 2/2 --minutes 5 --out ../merge_here/two")
+        .grade("--no-sandbox --seed-key shared --shard 2/2 --minutes 5 --out ../merge_here/two")
         .ends_with(0);
     class.copy.lab("course merge one two").ends_with(0);
     class.hand_in("a/lib.txt", "my work");
     class
-        .grade("--no-sandbox --shard 1/2 --out again")
+        .grade("--no-sandbox --seed-key shared --shard 1/2 --out again")
         .ends_with(1);
     class
         .copy
@@ -177,7 +187,7 @@ fn a_damaged_or_outdated_result_is_missing_and_says_why() {
     let result = "one/students/a/result.json";
     let earlier = class.copy.read(result);
     class
-        .grade("--no-sandbox --shard 1/2 --out one --tries best")
+        .grade("--no-sandbox --seed-key shared --shard 1/2 --out one --tries best")
         .ends_with(0);
     class.copy.lab("course merge one").has("1 student: ");
     for (text, why) in [

@@ -15,10 +15,10 @@ fn read(name: &str) -> String {
 
 /// Runs a script in the workbook, where `cargo lab` is the runner under test. No sandbox is needed, because the tests write the
 /// submissions.
-fn run(copy: &Copy, script: &str, variables: &[(&str, &str)]) -> Said {
+pub fn run(copy: &Copy, script: &str, variables: &[(&str, &str)]) -> Said {
     let (runner, cargo) = (env!("CARGO_BIN_EXE_lab-end-to-end"), env!("CARGO"));
     let shim = format!(
-        "#!/bin/sh\n[ \"$1\" = lab ] || exec '{cargo}' \"$@\"\nshift\n[ \"$1\" != course ] || set -- \"$@\" --no-sandbox\nexec '{runner}' \"$@\"\n"
+        "#!/bin/sh\n[ \"$1\" = lab ] || exec '{cargo}' \"$@\"\nshift\n[ \"$1 $2\" != 'course grade' ] || set -- \"$@\" --no-sandbox\nexec '{runner}' \"$@\"\n"
     );
     copy.write(".bin/cargo", &shim);
     fs::set_permissions(copy.path(".bin/cargo"), fs::Permissions::from_mode(0o755)).unwrap();
@@ -65,6 +65,9 @@ fn githubs_and_gitlabs_jobs_merge_a_single_part() {
         ];
         run(&class.copy, &script, &[&ones[..], &others].concat()).ends_with(0);
         assert_eq!(class.table("results")[0].1, "nothing handed in");
+        // Both directories become artifacts.
+        let keys = run(&class.copy, "find parts results -name '*.key'", &[]);
+        assert_eq!(keys.ends_with(0).out, "");
     }
     // Only then does one artifact get the same paths as several.
     let github = read("github.yml");
@@ -105,6 +108,8 @@ fn the_graders_install_the_recorded_rust_or_say_how_to_record_one() {
         Vec::from_iter(gitlab).join("\n"),
         gradescope
             .replace("/autograder/source/workbook", ".")
+            .replace("/autograder", ".")
+            .replace("/opt/", "$PWD/opt/")
             .replace(". \"$HOME/.cargo/env\"", ""),
     ];
     let mocks = "apt-get() { :; }; curl() { :; }; rustup() { echo \"rustup $*.\"; }";
@@ -206,20 +211,22 @@ fn github_grades_the_last_push_before_the_deadline() {
 fn gradescope_reads_files_that_were_typed_on_windows() {
     let class = Class::new("ready_gradescope");
     let root = class.copy.root.display().to_string();
-    for (file, text) in [("lab", "toy"), ("stages", "1"), ("seed.key", "12345678")] {
+    for (file, text) in [("lab", "toy"), ("stages", "1")] {
         class.copy.write(file, &format!("\u{feff}{text} \r\n\r\n"));
     }
     class.copy.write("submission/lib.rs", &class.skeleton());
     let script = read("gradescope/run_autograder")
         .replace(". \"$HOME/.cargo/env\"", "mkdir results")
-        .replace("/tmp/", "tmp-")
+        .replace("export RUSTUP_HOME=", "UNUSED=")
+        .replace(" TMPDIR=/opt/grader", "")
+        .replace(" --switch-users", "")
         .replace("/autograder/source/workbook", "/autograder")
         .replace("/autograder", &root)
         .replace(" ../", " ./");
     run(&class.copy, &script, &[]).ends_with(0);
     let result = serde_json::from_str(&class.copy.read("results/results.json")).unwrap();
     formats::check_gradescope(&result);
-    assert_eq!(class.result("tmp-results", "student")["max"], 10);
+    assert_eq!(class.result("graded", "student")["max"], 10);
 }
 
 #[test]
@@ -304,7 +311,7 @@ fn the_ready_files_use_options_that_exist() {
 }
 
 /// The first commands below a heading of the book, for the small workbook.
-fn recipe(page: &str, heading: &str) -> String {
+pub fn recipe(page: &str, heading: &str) -> String {
     let text = read(&format!("../../book/src/{page}.md"));
     let (_, section) = text.split_once(heading).unwrap();
     let block = section.split("```").nth(1).unwrap()["sh".len()..].replace("lock", "toy");
@@ -312,14 +319,12 @@ fn recipe(page: &str, heading: &str) -> String {
 }
 
 #[test]
-fn the_manuals_recipes_publish_a_handout_and_replay_a_students_failure() {
+fn the_manuals_recipe_publishes_a_handout() {
     let class = Class::new("ready_recipes");
     let course =
         "assignment = [{name='week-2', lab='sum'}, {name='week-6', lab='nasty', stages=1}]";
     class.copy.write("course.toml", course);
-    class.hand_in("ann/lib.rs", &class.doing("assert!(left < 1, \"by Ann\");"));
-    let start = "rm -rf ../ready_{for-students,week-6,office}
-        cargo lab course grade in week-2
+    let start = "rm -rf ../ready_{for-students,week-6}
         cargo lab course handout ../ready_for-students week-2
         git init --bare remote && cd ../ready_for-students && touch own.txt
         git init && git config user.name A && git config user.email a@example.org
@@ -328,6 +333,4 @@ fn the_manuals_recipes_publish_a_handout_and_replay_a_students_failure() {
     run(&class.copy, &recipe("teaching", "### Publish next"), &[]).ends_with(0);
     let compare = "git clone remote got && rm got/own.txt && diff -r -x '.*' got ../ready_week-6";
     run(&class.copy, compare, &[]).ends_with(0);
-    let office = recipe("grading-a-class", "### Office hours");
-    run(&class.copy, &format!("set +e{office}"), &[]).has("by Ann");
 }

@@ -1,11 +1,14 @@
 //! What a student's code cannot do while it is graded: read other files, reach the network, leave something behind.
 //!
 //! Each submission here does more harm without a sandbox, and each is tried without one too: else it would prove nothing. They need
-//! bubblewrap: `tests/proofs/scripts/course.sh` runs them.
+//! bubblewrap, so the jobs `sandbox` and `gradescope` run them.
 
 #![cfg(target_os = "linux")]
 
+use crate::course_ready::{recipe, run};
+use crate::support::Said;
 use crate::support::class::Class;
+use serde_json::Value;
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
@@ -33,18 +36,21 @@ fn it_reads_no_file_of_others() {
     assert_eq!(points(&class), ["27", "22"], "{WHY}");
 }
 
-#[test]
-#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
-fn it_includes_no_part_of_the_reference() {
-    let class = Class::new("sandbox_include");
-    let place = "concat!(env!(\"CARGO_MANIFEST_DIR\"), \"/../../../solutions/toy/src/lib.rs\")";
-    let code = format!(
-        "{}\npub const STOLEN: &str = include_str!({place});\n",
-        class.reference()
-    );
-    class.hand_in("a/src/lib.rs", &code);
-    assert_eq!(points(&class), ["0", "27"]);
-    assert_eq!(class.result("out", "a")["status"], "does_not_compile");
+/// A README with a macro that includes a file. The rules for `src` don't look into it, so it stands
+/// for any include that they miss.
+const README: &str = "macro_rules! read { ($file:expr) => { include_bytes!($file) } }\n";
+
+fn class_with_readme(name: &str) -> Class {
+    let class = Class::new(name);
+    class.copy.write("labs/toy/README.md", README);
+    class
+}
+
+/// Returns a finished lab that includes `file`, which is absolute or relative to the workbook.
+fn including(class: &Class, file: &str) -> String {
+    let path = Path::new("../../..").join(file);
+    let code = format!("include!(\"../README.md\");\npub const STOLEN: &[u8] = read!({path:?});\n");
+    class.reference() + &code
 }
 
 #[test]
@@ -63,7 +69,7 @@ fn its_own_tests_include_no_part_of_the_reference() {
 #[test]
 #[ignore = "needs bubblewrap: the job `sandbox` runs it"]
 fn it_includes_nothing_that_was_compiled_from_the_reference() {
-    let class = Class::new("sandbox_compiled");
+    let class = class_with_readme("sandbox_compiled");
     // As in the real workbook.
     let (without, with) = ("incremental = false", "incremental = true");
     class.copy.edit("Cargo.toml", without, with);
@@ -77,30 +83,13 @@ fn it_includes_nothing_that_was_compiled_from_the_reference() {
     };
     assert_ne!(find("*/clean/*/libsim-*"), "");
     assert_eq!(find("*/clean/*/libtoy-*"), "");
+    assert_eq!(find("*/clean/*/incremental/library/*"), "");
     let caches = find("*/clean/*/incremental/toy-*/*.bin");
     let cache = caches.lines().next().expect("the compiler keeps a cache");
-    let code = format!(
-        "{}\npub const STOLEN: &[u8] = include_bytes!({:?});\n",
-        class.reference(),
-        cache.replace("/stages-1-2/clean/", "/now/")
-    );
+    let code = including(&class, &cache.replace("/stages-1-2/clean/", "/now/"));
     class.hand_in("a/src/lib.rs", &code);
     class.grade("--out out").ends_with(0);
     assert_eq!(class.result("out", "a")["status"], "does_not_compile");
-}
-
-#[test]
-#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
-fn it_includes_no_hidden_test() {
-    let class = Class::new("sandbox_hidden");
-    class.hide_tests();
-    let place = "\"../../../tests/graded/toy/hidden/tests.rs\"";
-    let code = format!(
-        "{}\npub const READ: &str = include_str!({place});\n",
-        class.reference()
-    );
-    class.hand_in("a/src/lib.rs", &code);
-    assert_eq!(points(&class), ["0", "32"]);
 }
 
 #[test]
@@ -110,7 +99,10 @@ fn it_reaches_no_listener() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
     let address = listener.local_addr().unwrap();
-    let code = format!("if std::net::TcpStream::connect(\"{address}\").is_ok() {{ return 0 }}");
+    // Only one test connects, because the listener's queue is short.
+    let code = format!(
+        "if left == 3 && std::net::TcpStream::connect(\"{address}\").is_ok() {{ return 0 }}"
+    );
     class.hand_in("a/src/lib.rs", &class.doing(&code));
     class.grade("--out out").ends_with(0);
     assert!(listener.accept().is_err(), "something connected");
@@ -168,34 +160,210 @@ fn a_crash_and_a_loop_have_their_names_in_the_sandbox() {
     assert_eq!(verdicts[..3], ["timeout", "passed", "crashed"]);
 }
 
-/// Without bubblewrap, a container of its own keeps a student from the same. CI has no engine; the author's machine may.
+/// What a running test tries to open. `LAB_FOLDER` is `labs/toy` in the grader's copy.
+const SNOOPING: &str = r#"
+    let var = |name: &str| std::env::var(name).unwrap_or_default();
+    let program = std::env::args().next().unwrap();
+    let files = [
+        ("program", program.clone()),
+        ("memory", "/proc/self/mem".to_string()),
+        ("copy", var("LAB_FOLDER") + "/../../solutions/toy/src/lib.rs"),
+        ("hidden", var("LAB_FOLDER") + "/../../tests/graded/toy/hidden/tests.rs"),
+        ("original", "ROOT/solutions/toy/src/lib.rs".to_string()),
+        ("results", "ROOT/OUT/course.json".to_string()),
+    ];
+    let opened = files.iter().filter(|(_, file)| std::fs::File::open(file).is_ok());
+    let mut found: Vec<&str> = opened.map(|(name, _)| *name).collect();
+    let listing = std::process::Command::new(program).arg("--list").output().unwrap();
+    if String::from_utf8_lossy(&listing.stdout).contains("secret_sum") { found.push("names") }
+    if left == 3 { panic!("found [{}]", found.join(" ")) }
+"#;
+
+/// Returns code that looks for secrets while it runs, in a workbook that the grader sees at `root`.
+fn snooping(class: &Class, root: &str, out: &str) -> String {
+    class.doing(&SNOOPING.replace("ROOT", root).replace("OUT", out))
+}
+
 #[test]
-#[ignore = "needs a container engine: LAB_ENGINE=/usr/bin/podman"]
-fn a_container_keeps_out_the_same() {
-    let engine = std::env::var_os("LAB_ENGINE").expect("LAB_ENGINE names the engine");
-    let class = Class::new("sandbox_engine");
-    class.copy.write("secret", "the others' grades");
-    let secret = class.copy.path("secret");
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap();
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
+fn a_running_test_finds_no_secret_in_its_own_process_either() {
+    let class = Class::new("sandbox_snoop");
+    class.hide_tests();
+    let root = class.copy.root.display().to_string();
+    for (options, found) in [
+        ("", "found []"),
+        (
+            "--no-sandbox",
+            "found [program memory copy hidden original results]",
+        ),
+    ] {
+        let out = format!("out{options}");
+        class.hand_in("a/src/lib.rs", &snooping(&class, &root, &out));
+        class.grade(&format!("{options} --out {out}")).ends_with(0);
+        let result = class.result(&out, "a").to_string();
+        assert!(result.contains(found), "{result}");
+    }
+}
+
+/// Files that a student's library must not include, relative to the workbook.
+const NOT_FOR_THE_LIBRARY: [&str; 5] = [
+    "solutions/toy/src/lib.rs",
+    "tests/graded/toy/hidden/tests.rs",
+    "tests/graded/toy/bugs/T1.md",
+    // In the testing lab, the referee is among the graded tests.
+    "tests/graded/toy/s1_sum.rs",
+    // The instructor may have solved another lab.
+    "labs/nasty/src/lib.rs",
+];
+
+#[test]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
+fn its_library_includes_its_readme_and_nothing_else() {
+    let class = class_with_readme("sandbox_allowed");
+    class.hide_tests();
+    for (number, file) in NOT_FOR_THE_LIBRARY.iter().enumerate() {
+        class.hand_in(&format!("s{number}/src/lib.rs"), &including(&class, file));
+    }
+    class.hand_in("a/src/lib.rs", &including(&class, "labs/toy/README.md"));
+    class.grade("").ends_with(0).has("a  32 of 35 points");
+    class.grade("--no-sandbox --out open").ends_with(0);
+    for (number, file) in NOT_FOR_THE_LIBRARY.iter().enumerate() {
+        let result = |results| class.result(results, &format!("s{number}"));
+        assert_eq!(result("results")["status"], "does_not_compile", "{file}");
+        assert_eq!(result("open")["points"], 32, "{file}");
+    }
+}
+
+#[test]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
+fn office_hours_replay_a_failure_in_the_sandbox() {
+    let class = Class::new("sandbox_office");
+    class
+        .copy
+        .write("course.toml", "assignment = [{name='week-2', lab='sum'}]");
+    let solution = class.copy.path("solutions/toy/src/lib.rs");
     let code = format!(
-        "if std::fs::read({secret:?}).is_ok() || std::net::TcpStream::connect(\"{address}\").is_ok() {{ return 0 }}"
+        "assert!(left < 1, \"by Ann, who can read: {{}}\", std::fs::read({solution:?}).is_ok());"
     );
-    class.hand_in("a/src/lib.rs", &class.doing(&code));
-    // A path on which there are the engine, the toolchain and no bubblewrap.
-    let programs = class.copy.path("programs");
-    std::fs::create_dir(&programs).unwrap();
-    let rustc = std::process::Command::new("rustc")
-        .args(["--print", "sysroot"])
-        .output();
-    let sysroot = String::from_utf8(rustc.unwrap().stdout).unwrap();
-    let engine = Path::new(&engine);
-    std::os::unix::fs::symlink(engine, programs.join(engine.file_name().unwrap())).unwrap();
-    let mut command = class.copy.command("course grade in toy --out out");
-    command.env(
-        "PATH",
-        format!("{}:{}/bin", programs.display(), sysroot.trim()),
+    class.hand_in("ann/lib.rs", &class.doing(&code));
+    class.copy.lab("course grade in week-2").ends_with(0);
+
+    let recipe = recipe("grading-a-class", "### Office hours");
+    let script = format!("rm -rf ../ready_office; set +e{recipe}");
+    let said = run(&class.copy, &script, &[]);
+    said.has("by Ann, who can read: false");
+    assert!(!said.out.contains("can read: true"), "{}", said.out);
+    assert!(!said.err.contains("error"), "{}", said.err);
+}
+
+/// Runs `script` as Gradescope would: as root, with only some of root's capabilities, and with the
+/// workbook in `/autograder/source`. Rust is already installed.
+fn in_a_container(class: &Class, script: &str) -> Said {
+    let sysroot = Command::new("rustc").args(["--print", "sysroot"]).output();
+    let sysroot = String::from_utf8(sysroot.unwrap().stdout).unwrap();
+    let [autograder, opt] = ["autograder", "opt"].map(|name| {
+        let dir = class.copy.path("machine").join(name);
+        std::fs::create_dir_all(&dir).unwrap();
+        dir
+    });
+    let templates = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../course/gradescope");
+
+    let mut bwrap = Command::new("bwrap");
+    bwrap.args([
+        "--unshare-net",
+        "--unshare-pid",
+        "--die-with-parent",
+        "--clearenv",
+    ]);
+    bwrap.args(["--cap-drop", "ALL"]);
+    for capability in [
+        "CHOWN",
+        "DAC_OVERRIDE",
+        "FOWNER",
+        "KILL",
+        "SETGID",
+        "SETUID",
+    ] {
+        bwrap.args(["--cap-add", &format!("CAP_{capability}")]);
+    }
+    for dir in ["/usr", "/bin", "/lib", "/lib64", "/etc"] {
+        bwrap.args(["--ro-bind-try", dir, dir]);
+    }
+    bwrap.args(["--proc", "/proc", "--dev", "/dev", "--tmpfs", "/tmp"]);
+    bwrap.arg("--bind").arg(opt).arg("/opt");
+    bwrap.args(["--ro-bind", sysroot.trim(), "/opt/rustup"]);
+    bwrap.arg("--bind").arg(autograder).arg("/autograder");
+    bwrap
+        .arg("--bind")
+        .arg(&class.copy.root)
+        .arg("/autograder/source/workbook");
+    bwrap.arg("--ro-bind").arg(templates).arg("/templates");
+    bwrap.args(["--ro-bind", env!("CARGO_BIN_EXE_lab-end-to-end"), "/runner"]);
+
+    let start = r#"
+        export HOME=/root PATH=/opt/rustup/bin:/usr/bin:/bin
+        mkdir -p ~/.cargo /autograder/results && touch ~/.cargo/env
+        cargo() { shift; /runner "$@"; }; apt-get() { :; }; curl() { :; }; rustup() { :; }
+        export -f cargo apt-get curl rustup
+    "#;
+    bwrap.args(["bash", "-ec", &format!("{start}{script}")]);
+    Said::of(bwrap.output().unwrap())
+}
+
+#[test]
+#[ignore = "needs root and bubblewrap: the job `gradescope` runs it"]
+fn as_root_on_gradescope_it_reads_no_secret() {
+    let class = class_with_readme("sandbox_gradescope");
+    class.hide_tests();
+    class
+        .copy
+        .write("rust-toolchain.toml", "[toolchain]\nchannel = \"stable\"\n");
+    let write = |file: &str, text: &str| {
+        class
+            .copy
+            .write(&format!("machine/autograder/{file}"), text)
+    };
+    write("source/lab", "toy");
+
+    let unprepared = "cd /autograder/source/workbook; cargo lab course grade in toy --switch-users";
+    in_a_container(&class, unprepared)
+        .ends_with(3)
+        .has("they could read /autograder/source/workbook");
+    in_a_container(&class, "bash /templates/setup.sh").ends_with(0);
+
+    let submit = |code: &str, own_tests: &str| -> Value {
+        write("submission/src/lib.rs", code);
+        write("submission/tests/mine.rs", own_tests);
+        let said = in_a_container(&class, "bash /templates/run_autograder");
+        assert!(!said.ends_with(0).err.contains("compiling the shared code"));
+        serde_json::from_str(&class.copy.read("machine/autograder/results/results.json")).unwrap()
+    };
+
+    let own = "#[test]\nfn below_zero() {\n    assert_eq!(toy::largest(&[-1]), Some(-1));\n}\n";
+    assert_eq!(
+        submit(&including(&class, "labs/toy/README.md"), own)["score"],
+        35
     );
-    crate::support::Said::of(command.output().unwrap()).ends_with(0);
-    assert_eq!(class.result("out", "a")["points"], 27);
+
+    let result = submit(
+        &snooping(&class, "/autograder/source/workbook", "../graded"),
+        "",
+    );
+    assert!(result.to_string().contains("found []"), "{result}");
+
+    for file in NOT_FOR_THE_LIBRARY {
+        let result = submit(&including(&class, file), "");
+        assert!(
+            result["output"].to_string().contains("does not compile"),
+            "{file}: {result}"
+        );
+    }
+    for file in &NOT_FOR_THE_LIBRARY[..3] {
+        let own = format!("const TEXT: &str = include_str!(\"../../../{file}\");\n{own}");
+        let result = submit(&class.reference(), &own);
+        assert!(
+            result.to_string().contains("Permission denied"),
+            "{file}: {result}"
+        );
+    }
 }

@@ -7,21 +7,22 @@
 //!
 //! The [`grader`] tests one submission, using these modules:
 //!
-//! - [`clean_copy`] provides a fresh workbook, in which the assigned stages and the instructor's
-//!   [`hidden`] tests are a single test [`program`].
+//! - [`clean_copy`] provides a fresh workbook, in which the assigned stages are a single test
+//!   [`program`], and the instructor's [`hidden`] tests another.
 //! - [`mod@reference`] checks that our solution passes there, before the first student is graded.
-//! - [`copied_tests`] removes copies of graded tests from the student's own tests.
-//! - The [`sandbox`](lab_core::exec::sandbox) or a [`container`] isolates the student's code.
+//! - [`copied_tests`] removes copies of the graded tests from the student's files.
+//! - [`isolation`] chooses the sandbox for the student's code, and [`key`] the secret seeds.
 //! - [`assessment`] turns the test report into a status.
 
 mod assessment;
 mod clean_copy;
-mod container;
 mod copied_tests;
 mod dry_run;
 mod earlier;
 mod grader;
 mod hidden;
+pub mod isolation;
+mod key;
 mod log;
 mod plan;
 mod program;
@@ -105,7 +106,7 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
         course.digests.extend(upload.digest.clone());
     }
     let absent = assign_rows(&mut course, earlier.as_ref(), &mut class, options)?;
-    earlier::check_seed_key(earlier.as_ref(), &mut course, &class, options)?;
+    let key = key::choose(earlier.as_ref(), &mut course, &class, options)?;
 
     course.skipped.clone_from(&inventory.skipped);
     print_intro(&course, earlier.as_ref(), &restored_options, out);
@@ -129,8 +130,18 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
         return Ok(dry_run::print(&plan, course, &store, &class, &absent));
     }
 
-    let grader = Grader::new(workbook, lab, stages, &skeleton, hidden, options)?;
+    let sandbox = isolation::choose(workbook, key.file(), options)?;
     let store = Store::open(out, earlier.as_ref(), uploads)?;
+    key.save()?;
+    let grader = Grader::new(
+        workbook,
+        stages,
+        &skeleton,
+        hidden,
+        sandbox,
+        key.file(),
+        options,
+    )?;
     sources::write(&sources::skeleton_dir(out), &skeleton.files)?;
     // Instructors grade an empty class to compile the shared code into an autograder's image.
     if course.students.is_empty() {

@@ -7,7 +7,7 @@
 //!
 //! | module | purpose |
 //! |---|---|
-//! | `grading` | `course grade`: runs the tests on each student's code |
+//! | `grading` | `course grade` and `course sandbox`: run the tests on students' code |
 //! | `handout` | `course handout`: writes the workbook that students get |
 //! | `new_lab` | `course new-lab`: starts an instructor's own lab from `template/` |
 //! | `compiler` | `course rust`: keeps the course on one version of Rust |
@@ -79,6 +79,9 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         }
         Command::Grade(options) => grading::command(&Workbook::open()?, *options)?,
         Command::Merge(options) => results::merge::command(options)?,
+        Command::Sandbox(arguments) => {
+            return grading::isolation::command(&Workbook::open()?, &arguments);
+        }
         Command::NewLab(name) => {
             new_lab::command(&Workbook::open()?, &name)?;
             true

@@ -27,6 +27,7 @@ const HELP: &str = "\
 cargo lab course handout FOLDER ASSIGNMENT  write the workbook for students, without the reference solutions
 cargo lab course grade FOLDER ASSIGNMENT    grade what a class has handed in
 cargo lab course merge FOLDER...            combine the results of several shards
+cargo lab course sandbox test|replay ...    run `cargo lab test` or `replay` on a student's code, in the grader's sandbox
 cargo lab course new-lab NAME               write a small working lab to use as a starting point
 cargo lab course rust VERSION               choose the version of Rust for handouts and grading
 
@@ -49,16 +50,17 @@ Blackboard or Gradescope. You can also pass the download's zip file. Each run ad
   --student WHO       grade only this student, even if nothing has changed; a name or an ID; may be repeated
   --replace           let an older or missing submission replace a stored result; without --student, for the whole class
   --stages 1-3        count only these stages of the lab
-  --seed-key FILE     run the random tests with seeds that no student has seen
-  --new-key           allow a different seed key than the stored results used, or none
+  --seed-key FILE     derive the secret seeds from this file (default: a key that the first run saves with the results)
+  --new-key           allow a different seed key than the stored results used; without --seed-key, create one
   --names PATTERN     the pattern of other file names: {student}, {try} for a number, {} for anything
   --tries last|best   which of several tries counts (default: last)
-  --shard I/N         grade only the I-th of N parts of the class
+  --shard I/N         grade only the I-th of N parts of the class; all parts need the same --seed-key
   --minutes N         the time limit for one student (default: 30)
   --report KIND       also write the results for canvas, moodle, gradescope or classroom50; may be repeated
   --assignment TITLE  the assignment's title in Canvas (default: from the course file, or the lab's name)
   --scale             scale the points for Canvas or Moodle to the roster's maximum
-  --no-sandbox        run students' code with your user's rights
+  --switch-users      run students' code as other users instead of in bubblewrap; for root in a container
+  --no-sandbox        run students' code with your user's rights, so that it can read the solutions and the key
   --in-handout        grade in a handout, without the points for students' own tests
 
 exit     0 done   1 a row needs a look   2 usage   3 environment
@@ -72,7 +74,7 @@ Combines the results of several shards, and lists any shards and students that a
   --out FOLDER        where the results go (default: results-ASSIGNMENT, or results for a lab, in the workbook)
   --report KIND       also write the results for canvas, moodle, gradescope or classroom50; may be repeated
   --assignment TITLE  the assignment's title in Canvas (default: as in the shards)
-  --new-key           allow a different seed key than the stored results used, or none
+  --new-key           allow a different seed key than the stored results used
   --scale             scale the points for Canvas or Moodle to the roster's maximum
 
 exit     0 done   1 something is missing or needs a look   2 usage   3 environment
@@ -119,7 +121,9 @@ exit     0 done   2 usage   3 environment
 const DEFAULT_MINUTES: u64 = 30;
 const MAX_MINUTES: u64 = 24 * 60;
 
-const COMMANDS: [&str; 6] = ["handout", "grade", "merge", "new-lab", "rust", "help"];
+const COMMANDS: [&str; 7] = [
+    "handout", "grade", "merge", "sandbox", "new-lab", "rust", "help",
+];
 
 /// The options that take a value, across all subcommands.
 const WITH_VALUE: [&str; 14] = [
@@ -138,12 +142,13 @@ const WITH_VALUE: [&str; 14] = [
     "hunts",
     "stages",
 ];
-const FLAGS: [&str; 10] = [
+const FLAGS: [&str; 11] = [
     "scale",
     "new-key",
     "groups",
     "replace",
     "no-sandbox",
+    "switch-users",
     "dry-run",
     "in-handout",
     "free-hints",
@@ -156,6 +161,8 @@ pub enum Command {
     Grade(Box<Grade>),
     Merge(Merge),
     Handout(Box<Handout>),
+    /// The arguments for `cargo lab`.
+    Sandbox(Vec<OsString>),
     NewLab(String),
     Rust(String),
 }
@@ -180,6 +187,7 @@ pub struct Grade {
     /// The limit for grading one copy of the lab.
     pub time_limit: Duration,
     pub no_sandbox: bool,
+    pub switch_users: bool,
     pub dry_run: bool,
     pub in_handout: bool,
     /// The value of each `--student`. If there are none, everyone is graded.
@@ -256,6 +264,14 @@ impl Command {
     /// Parses the arguments after `course`. For `grade` and `handout`, this opens the workbook to
     /// resolve the names of assignments and labs.
     pub fn parse(arguments: &[OsString]) -> Result<Command, Error> {
+        // Other commands compile a student's code in ways that the sandbox doesn't cover.
+        if let [first, second, ..] = arguments
+            && first == "sandbox"
+            && (second == "test" || second == "replay")
+        {
+            return Ok(Command::Sandbox(arguments[1..].to_vec()));
+        }
+
         let mut args = Args::default();
         let result = args.read(arguments);
         let name = args.subcommand.clone();
@@ -279,6 +295,7 @@ impl Command {
         }
 
         let command = match name.as_str() {
+            "sandbox" => Err("`sandbox` needs `test` or `replay` as its first argument".into()),
             "rust" => args.rust().map(Command::Rust),
             "new-lab" => args.new_lab().map(Command::NewLab),
             "grade" => args.grade().map(Box::new).map(Command::Grade),
@@ -494,6 +511,7 @@ impl Args {
                 60 * minutes.unwrap_or(DEFAULT_MINUTES).clamp(1, MAX_MINUTES),
             ),
             no_sandbox: self.take("no-sandbox").is_some(),
+            switch_users: self.take("switch-users").is_some(),
             dry_run: self.take("dry-run").is_some(),
             in_handout: self.take("in-handout").is_some(),
         })

@@ -137,7 +137,7 @@ fn compile_probed(
 /// Runs the compiler within `limits`, and returns its exit code.
 fn compile(command: Command, stderr: Stdio, limits: &Limits) -> Result<u8, String> {
     let compiler = command.get_program().to_owned();
-    let mut command = sandbox::wrap_compiler(command)?;
+    let mut command = sandbox::wrap_compiler(command).map_err(sandbox::describe_error)?;
     command.stderr(stderr);
     let guard = Guard {
         limits: Some(limits),

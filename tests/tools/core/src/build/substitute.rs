@@ -57,9 +57,14 @@ pub fn substitute_sources(
     dir: &Path,
     copy: Option<&Sources>,
 ) -> Result<(), Error> {
-    let Some((kind, sources)) = modified_sources(package, copy) else {
+    let Some((kind, mut sources)) = modified_sources(package, copy) else {
         return Ok(());
     };
+    // A lab may include its README as documentation.
+    if let Ok(readme) = fs::read_to_string(package.dir.join("README.md")) {
+        sources.insert("README.md".into(), readme);
+    }
+
     let (subdir, codegen_units) = kind.dir_and_codegen_units();
     let copy_dir = dir.join(subdir).join(&package.name);
     skeleton::lay(&copy_dir, &sources)?;

@@ -175,7 +175,7 @@ fn guard_test(arguments: &[OsString]) -> Result<u8, String> {
         .map_err(|error| format!("the limits cannot be read: {error}"))?;
     let (leftovers, program) = parse_guard_args(rest).ok_or("no program")?;
 
-    let mut program = sandbox::wrap_test(program)?;
+    let mut program = sandbox::wrap_test(program).map_err(sandbox::describe_error)?;
     program.stdin(Stdio::null()).stdout(std::io::stderr());
     let guard = Guard {
         limits: Some(&limits),
@@ -188,6 +188,7 @@ fn guard_test(arguments: &[OsString]) -> Result<u8, String> {
     limit_self(&limits);
     limit_address_space(limits.memory_bytes);
     let (mut ended, _) = run(&guard, program)?;
+    sandbox::collect_outputs().map_err(sandbox::describe_error)?;
     ended.end = sandbox::translate_end(ended.end);
     println!("{}", serde_json::to_string(&ended).unwrap_or_default());
     Ok(0)

@@ -1,43 +1,32 @@
-//! Isolates a student's code from other files, the network and other processes during grading.
+//! Keeps a student's code away from the solutions, the hidden tests and the rest of the machine.
 //!
 //! Two kinds of process handle that code: the compiler and the test programs. If the environment
-//! variable [`VARIABLE`] describes a sandbox, we start both through bubblewrap. Cargo and the
-//! runner stay outside. Of the files that a test can write, only its own report affects its
-//! verdict.
+//! variable [`VARIABLE`] describes a sandbox, each of them only gets the files that its `access`
+//! lists. Either `bubblewrap` enforces that list, or the file permissions of other `users` do.
+//! Cargo and the runner stay outside.
+
+mod access;
+mod bubblewrap;
+mod users;
 
 use crate::exec::process::End;
-use crate::workbook::{LAB_PROOFS, PROOFS};
-use lab::build_folder;
+use crate::exec::temporary;
+use access::Access;
 use lab::error::Error;
 use serde::{Deserialize, Serialize};
-use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
+use std::{env, fs, io};
+
+pub use access::LIBRARY_CACHE;
 
 /// The environment variable that passes the [`Sandbox`] to child processes, as JSON.
 pub const VARIABLE: &str = "LAB_SANDBOX";
 
-/// The system paths that every program needs. Those that exist are mounted read-only.
-pub const SYSTEM_PATHS: [&str; 13] = [
-    "/usr",
-    "/bin",
-    "/sbin",
-    "/lib",
-    "/lib32",
-    "/lib64",
-    "/libx32",
-    "/nix/store",
-    "/gnu/store",
-    "/etc/alternatives",
-    "/etc/ld.so.cache",
-    "/etc/ld.so.conf",
-    "/etc/ld.so.conf.d",
-];
-
 /// The environment variables that the compiler gets. Any other could hold a secret, which `env!`
 /// would be able to read.
-const COMPILER_ENV_PREFIXES: [&str; 11] = [
+const COMPILER_ENV_PREFIXES: [&str; 9] = [
     "CARGO_BIN_",
     "CARGO_CRATE_NAME",
     "CARGO_MANIFEST_",
@@ -47,112 +36,113 @@ const COMPILER_ENV_PREFIXES: [&str; 11] = [
     "LD_LIBRARY_PATH",
     "OUT_DIR",
     "PATH",
-    "TMP",
-    "TEMP",
 ];
 
 /// The environment variables that a test program gets.
 const TEST_ENV_PREFIXES: [&str; 5] = ["LAB_", "RUST_BACKTRACE", "RUST_MIN_STACK", "TMP", "TEMP"];
 
+/// The environment variables that name a file for a test to write, outside its own directory.
+const OUTPUT_VARS: [&str; 2] = ["LAB_TRACE", "LAB_FAILURE"];
+
 /// Where a student's code is compiled and run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Sandbox {
-    bubblewrap: PathBuf,
+    method: Method,
     /// The toolchain's directory.
     sysroot: PathBuf,
-    /// The clean copy of the workbook.
-    pub workbook: PathBuf,
-    /// Where cargo builds.
-    pub target: PathBuf,
-    pub lab: String,
+    /// The workbook that has the student's code, as a canonical path.
+    workbook: PathBuf,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+enum Method {
+    /// The path of `bwrap`.
+    Bubblewrap(PathBuf),
+    /// The directory below which we may change permissions.
+    Users(PathBuf),
 }
 
 impl Sandbox {
-    /// Finds bubblewrap and checks that it works. If it doesn't, the inner error says why.
-    ///
-    /// `workbook` and `target` start out as `root`. The caller has to point them at its clean copy.
-    pub fn find(root: &Path, lab: &str) -> Result<Result<Sandbox, String>, Error> {
-        let search_path = env::var_os("PATH").unwrap_or_default();
-        let mut programs = env::split_paths(&search_path).map(|dir| dir.join("bwrap"));
-        let Some(bubblewrap) = programs.find(|program| program.is_file()) else {
-            return Ok(Err("`bwrap` isn't on the PATH".into()));
-        };
-        let sandbox = Sandbox {
-            bubblewrap,
-            sysroot: sysroot(root)?,
-            workbook: root.to_path_buf(),
-            target: root.to_path_buf(),
-            lab: lab.to_string(),
-        };
+    /// Finds bubblewrap, and checks that it works. `root` decides which toolchain is used.
+    pub fn with_bubblewrap(root: &Path) -> Result<Sandbox, Error> {
+        let program = bubblewrap::find().map_err(|reason| {
+            Error::Environment(format!(
+                "students' code has to run in a sandbox, but {reason}. Install bubblewrap \
+                 (`apt install bubblewrap`) on Linux. The book's page \"Grade a class\" lists the \
+                 alternatives"
+            ))
+        })?;
+        Sandbox::new(Method::Bubblewrap(program), root)
+    }
 
-        let mut probe = sandbox.command();
-        probe.args(["--", "/bin/sh", "-c", "exit 0"]);
-        Ok(match probe.stdin(Stdio::null()).output() {
-            Ok(output) if output.status.success() => Ok(sandbox),
-            Ok(output) => {
-                let stderr = String::from_utf8_lossy(&output.stderr);
-                Err(format!(
-                    "bubblewrap doesn't work here ({}; on Ubuntu, an administrator can allow it \
-                     with `sysctl -w kernel.apparmor_restrict_unprivileged_userns=0`)",
-                    stderr.trim()
-                ))
-            }
-            Err(error) => Err(format!("bubblewrap won't start ({error})")),
+    /// Prepares to run students' code as other users, and checks that they can use the toolchain
+    /// but none of the `secrets`. The caller has to keep every file that it or its children create
+    /// private.
+    pub fn with_users(root: &Path, secrets: &[&Path]) -> Result<Sandbox, Error> {
+        let top = temporary::dir()?;
+        let top = fs::canonicalize(&top).map_err(Error::file("find", &top))?;
+        let sandbox = Sandbox::new(Method::Users(top), root)?;
+        users::check(&sandbox.compiler(), secrets)
+            .map_err(|reason| Error::Environment(format!("can't switch users: {reason}")))?;
+        Ok(sandbox)
+    }
+
+    fn new(method: Method, root: &Path) -> Result<Sandbox, Error> {
+        Ok(Sandbox {
+            method,
+            sysroot: sysroot(root)?,
+            workbook: PathBuf::new(),
         })
     }
 
-    /// Serializes the sandbox for [`VARIABLE`].
-    pub fn to_json(&self) -> Result<String, Error> {
-        serde_json::to_string(self).map_err(|error| {
+    pub fn switches_users(&self) -> bool {
+        matches!(self.method, Method::Users(_))
+    }
+
+    /// Makes the `cargo lab` that `command` starts use this sandbox, for the code in `workbook`.
+    ///
+    /// If the sandbox switches users, that workbook, its build directory and the command's
+    /// temporary directory all have to be below our own temporary directory.
+    pub fn apply_to(&self, command: &mut Command, workbook: &Path) -> Result<(), Error> {
+        let sandbox = Sandbox {
+            workbook: fs::canonicalize(workbook).map_err(Error::file("find", workbook))?,
+            ..self.clone()
+        };
+        let json = serde_json::to_string(&sandbox).map_err(|error| {
             Error::Environment(format!(
                 "can't set up the sandbox ({error}): move the workbook to a directory whose path \
                  is valid UTF-8"
             ))
-        })
+        })?;
+        command.env(VARIABLE, json);
+        Ok(())
     }
 
     /// Reads the sandbox from [`VARIABLE`]. An invalid value is an error, so that nothing runs
     /// unprotected by accident.
-    fn from_env() -> Result<Option<Sandbox>, String> {
-        let Some(text) = env::var_os(VARIABLE) else {
-            return Ok(None);
+    fn from_env() -> io::Result<Option<Sandbox>> {
+        let text = env::var_os(VARIABLE);
+        let sandbox = text.map(|text| serde_json::from_str(&text.to_string_lossy()));
+        Ok(sandbox.transpose()?)
+    }
+
+    fn compiler(&self) -> PathBuf {
+        self.sysroot.join("bin/rustc")
+    }
+
+    /// Returns a command for `program` that only has this `access`, and no environment variables.
+    fn confine(&self, program: &Path, access: &Access) -> io::Result<Command> {
+        let mut command = match &self.method {
+            Method::Bubblewrap(bwrap) => bubblewrap::command(bwrap, program, access, &self.sysroot),
+            Method::Users(top) => users::command(program, access, top)?,
         };
-        serde_json::from_str(&text.to_string_lossy())
-            .map(Some)
-            .map_err(|error| format!("{VARIABLE} cannot be read: {error}"))
-    }
-
-    /// Returns a bubblewrap command that exposes the [`SYSTEM_PATHS`], but no network, other
-    /// processes or environment variables.
-    fn command(&self) -> Command {
-        let mut command = Command::new(&self.bubblewrap);
-        command.args(["--unshare-all", "--die-with-parent", "--new-session"]);
-        command.args(["--cap-drop", "ALL"]);
-        for path in SYSTEM_PATHS {
-            command.args(["--ro-bind-try", path, path]);
-        }
-        command.args(["--proc", "/proc", "--dev", "/dev"]);
         command.env_clear();
-        command
-    }
-
-    /// Returns the paths that reveal the reference solution, which `include!` could read.
-    fn spoiler_paths(&self) -> Vec<PathBuf> {
-        let graded = self.workbook.join("tests/graded").join(&self.lab);
-        let mut paths = vec![
-            self.workbook.join("solutions"),
-            self.workbook.join(PROOFS),
-            build_folder::for_workbook(&self.workbook).join("mutants"),
-            graded.join("bugs"),
-        ];
-        paths.extend(LAB_PROOFS.map(|name| graded.join(name)));
-        paths.retain(|path| path.exists());
-        paths
+        Ok(command)
     }
 }
 
 /// Returns the directory of the toolchain that compiles the workbook at `root`.
-pub fn sysroot(root: &Path) -> Result<PathBuf, Error> {
+fn sysroot(root: &Path) -> Result<PathBuf, Error> {
     let rustc = env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
     let output = Command::new(rustc)
         .args(["--print", "sysroot"])
@@ -169,11 +159,6 @@ pub fn sysroot(root: &Path) -> Result<PathBuf, Error> {
     }
 }
 
-/// Mounts a file or directory at the same path inside the sandbox.
-fn mount(command: &mut Command, option: &str, path: &Path) {
-    command.arg(option).args([path, path]);
-}
-
 /// Passes on the variables whose names start with one of the `prefixes`, except for [`VARIABLE`].
 fn forward_env(
     command: &mut Command,
@@ -188,123 +173,75 @@ fn forward_env(
     }
 }
 
-/// Wraps a test program in the sandbox, if there is one. The program can read the system paths,
-/// itself and the lab's recorded failures. Of the host's files, it can only write to its own
-/// directory.
-pub fn wrap_test(program: Command) -> Result<Command, String> {
+/// Wraps a test program in the sandbox, if there is one. Call [`collect_outputs`] once it has
+/// ended.
+pub fn wrap_test(program: Command) -> io::Result<Command> {
     let Some(sandbox) = Sandbox::from_env()? else {
         return Ok(program);
     };
 
-    let mut command = sandbox.command();
-    let report = env::var_os("LAB_REPORT").map(PathBuf::from);
-    let test_dir = report.as_deref().and_then(Path::parent);
-    if let Some(test_dir) = test_dir {
-        command.arg("--bind").arg(test_dir.join("work")).arg("/tmp");
-        mount(&mut command, "--bind", test_dir);
-    }
+    // The program can contain hidden tests or the reference, so it must not be able to read itself.
+    let executable = Path::new(program.get_program());
+    users::make_execute_only(executable)?;
 
-    // The simulator starts with the failures that we recorded for the lab.
-    if let Some(package) = env::var_os("LAB_FOLDER") {
-        command.arg("--dir").arg(package);
-    }
-    let graded = sandbox.workbook.join("tests/graded").join(&sandbox.lab);
-    mount(
-        &mut command,
-        "--ro-bind-try",
-        &graded.join("regressions.json"),
-    );
-    mount(&mut command, "--ro-bind", Path::new(program.get_program()));
-
-    command.args(["--remount-ro", "/", "--chdir"]);
-    match test_dir {
-        Some(test_dir) => command.arg(test_dir.join("work")),
-        None => command.arg("/"),
-    };
-    command.arg("--").arg(program.get_program());
+    let access = Access::for_test(&sandbox.workbook);
+    let mut command = sandbox.confine(executable, &access)?;
     command.args(program.get_args());
     forward_env(&mut command, env::vars_os(), &TEST_ENV_PREFIXES);
     command.env("PATH", "/usr/bin:/bin");
+    for name in OUTPUT_VARS {
+        if env::var_os(name).is_some() {
+            command.env(name, access.current_dir.join(name));
+        }
+    }
     Ok(command)
 }
 
-/// Wraps the compiler in the sandbox, if there is one. The compiler can read the toolchain and the
-/// workbook, except for what `hide_secrets` covers. It can write to the build directory and the
-/// temporary directory.
-pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
-    let Some(sandbox) = Sandbox::from_env()? else {
-        return Ok(compiler);
+/// Copies the traces that a sandboxed test wrote in its own directory to where the runner asked for
+/// them. A trace or a report only counts if it's a regular file, because a link could lead to a
+/// file that only we can read, and a pipe would block us.
+pub fn collect_outputs() -> io::Result<()> {
+    let Some(work) = access::work_dir().filter(|_| env::var_os(VARIABLE).is_some()) else {
+        return Ok(());
     };
+    let kind_of = |path: &Path| fs::symlink_metadata(path).map(|metadata| metadata.file_type());
 
-    let mut command = sandbox.command();
-    let temporary = env::temp_dir();
-    command.arg("--bind").arg(&temporary).arg("/tmp");
-    mount(&mut command, "--bind", &temporary);
-    mount(&mut command, "--ro-bind", &sandbox.sysroot);
-    mount(&mut command, "--ro-bind", &sandbox.workbook);
-    mount(&mut command, "--bind", &sandbox.target);
-
-    hide_secrets(&mut command, &sandbox, &compiler)?;
-
-    let dir = env::current_dir().unwrap_or_else(|_| "/".into());
-    command.arg("--dir").arg(&dir);
-    command.args(["--remount-ro", "/", "--chdir"]).arg(dir);
-    command.arg("--").arg(sandbox.sysroot.join("bin/rustc"));
-    command.args(compiler.get_args());
-    forward_env(&mut command, env::vars_os(), &COMPILER_ENV_PREFIXES);
-    Ok(command)
-}
-
-/// Adds mounts to `command` that cover the files that this run of the `compiler` must not read.
-fn hide_secrets(
-    command: &mut Command,
-    sandbox: &Sandbox,
-    compiler: &Command,
-) -> Result<(), String> {
-    let package = env::var("CARGO_PKG_NAME").unwrap_or_default();
-    let crate_name = env::var("CARGO_CRATE_NAME").unwrap_or_default();
-    let is_student_package = package.ends_with("-lab");
-    // A student's own tests are compiled in a copy of the reference's package.
-    let is_student_test = crate_name == "mine";
-
-    if is_student_package || is_student_test {
-        for spoiler in sandbox.spoiler_paths() {
-            if spoiler.is_dir() {
-                command.arg("--tmpfs").arg(spoiler);
-            } else {
-                command.args(["--ro-bind", "/dev/null"]).arg(spoiler);
-            }
-        }
+    if let Some(report) = env::var_os("LAB_REPORT")
+        && kind_of(report.as_ref()).is_ok_and(|kind| !kind.is_file() && !kind.is_dir())
+    {
+        fs::remove_file(report)?;
     }
 
-    let is_library = compiler.get_args().all(|arg| arg != "--test");
-    if is_student_package && is_library {
-        // The incremental cache can contain parts of the reference.
-        let caches = compiler
-            .get_args()
-            .filter_map(|arg| arg.to_str()?.strip_prefix("incremental="));
-        for cache in caches {
-            command.arg("--tmpfs").arg(cache);
-        }
-    }
-
-    // Only the test programs that contain the hidden tests may read them. The student's code could
-    // `include_str!` them.
-    let contains_hidden_tests = crate_name == "submission" || crate_name.ends_with("_hidden");
-    let graded = sandbox.workbook.join("tests/graded");
-    let read_error = |error| {
-        format!(
-            "cannot look for hidden tests in {}: {error}",
-            graded.display()
-        )
-    };
-    for lab in std::fs::read_dir(&graded).map_err(read_error)? {
-        let hidden = lab.map_err(read_error)?.path().join("hidden");
-        if hidden.is_dir() && !contains_hidden_tests {
-            command.arg("--tmpfs").arg(hidden);
+    for name in OUTPUT_VARS {
+        let written = work.join(name);
+        if let Some(destination) = env::var_os(name)
+            && kind_of(&written).is_ok_and(|kind| kind.is_file())
+        {
+            fs::write(destination, fs::read(written)?)?;
         }
     }
     Ok(())
+}
+
+/// Wraps the compiler in the sandbox, if there is one and a student's code is involved.
+pub fn wrap_compiler(compiler: Command) -> io::Result<Command> {
+    let Some(sandbox) = Sandbox::from_env()? else {
+        return Ok(compiler);
+    };
+    let mut arguments: Vec<OsString> = compiler.get_args().map(OsString::from).collect();
+    let Some(access) = Access::for_compiler(&sandbox.workbook, &mut arguments)? else {
+        return Ok(compiler);
+    };
+
+    let mut command = sandbox.confine(&sandbox.compiler(), &access)?;
+    command.args(arguments);
+    forward_env(&mut command, env::vars_os(), &COMPILER_ENV_PREFIXES);
+    command.envs(access.write.first().map(|output| ("TMPDIR", output)));
+    Ok(command)
+}
+
+pub fn describe_error(error: io::Error) -> String {
+    format!("the sandbox failed: {error}")
 }
 
 /// Works out how the program inside the sandbox ended. Like a shell, bubblewrap reports signal N as
@@ -327,13 +264,12 @@ mod tests {
     #[test]
     fn the_sandbox_blocks_the_network_and_unlisted_variables() {
         let sandbox = Sandbox {
-            bubblewrap: "bwrap".into(),
+            method: Method::Bubblewrap("bwrap".into()),
             sysroot: "/rust".into(),
             workbook: "/copy".into(),
-            target: "/target".into(),
-            lab: "toy".into(),
         };
-        let mut command = sandbox.command();
+        let access = Access::for_test(&sandbox.workbook);
+        let mut command = sandbox.confine(Path::new("/test"), &access).unwrap();
         assert!(command.get_args().any(|arg| arg == "--unshare-all"));
         let vars = [("LAB_TEST", "a"), ("AWS_SECRET", "b"), (VARIABLE, "c")];
         let vars = vars.map(|(name, value)| (name.into(), value.into()));

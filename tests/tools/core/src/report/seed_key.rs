@@ -2,6 +2,7 @@
 //!
 //! A report identifies the key by an ID that doesn't reveal it.
 
+use crate::exec::temporary::random_hex;
 use crate::workbook::checksums::hex;
 use lab::error::Error;
 use lab::style;
@@ -39,6 +40,12 @@ impl SeedKey {
             )));
         }
         Ok(SeedKey::from_content(&content))
+    }
+
+    /// Returns a random key, and the contents of a file from which [`SeedKey::read`] derives it.
+    pub fn generate() -> (SeedKey, String) {
+        let content = random_hex() + &random_hex();
+        (SeedKey::from_content(content.as_bytes()), content + "\n")
     }
 
     fn from_content(content: &[u8]) -> SeedKey {

@@ -17,6 +17,8 @@ use super::program;
 use lab::archive;
 use lab::error::Error;
 use lab_core::build::build_folder;
+use lab_core::exec::sandbox::{LIBRARY_CACHE, Sandbox};
+use lab_core::exec::temporary;
 use lab_core::source::learner_sources::Files;
 use lab_core::workbook::checksums::baseline::Baseline;
 use lab_core::workbook::durable::{self, Claim};
@@ -30,9 +32,10 @@ use std::time::SystemTime;
 
 pub struct CleanCopy {
     dir: PathBuf,
-    /// Whether a student's code can write to the build output. If it can't, we hard-link libraries
-    /// and incremental caches to the template instead of copying them.
-    pub is_writable: bool,
+    /// Whether we hard-link libraries and incremental caches to the template instead of copying
+    /// them. That's only safe if a student's code can't write to them, and if we don't change their
+    /// owner.
+    can_link: bool,
     lab: String,
     stages: StageSet,
     _lock: Option<File>,
@@ -53,11 +56,24 @@ const RELEASE_PATHS: [&str; 9] = [
 
 impl CleanCopy {
     /// Claims the first directory that no other grader is using.
-    pub fn claim(workbook: &Workbook, lab: &str, stages: &StageSet) -> Result<CleanCopy, Error> {
-        let parent = build_folder::for_workbook(&workbook.root).join("course");
+    pub fn claim(
+        workbook: &Workbook,
+        lab: &str,
+        stages: &StageSet,
+        sandbox: Option<&Sandbox>,
+    ) -> Result<CleanCopy, Error> {
+        let switches_users = sandbox.is_some_and(Sandbox::switches_users);
+        let parent = if switches_users {
+            // Those users can't enter the workbook or its build directory.
+            let temp = temporary::dir()?;
+            let temp = fs::canonicalize(&temp).map_err(Error::file("find", &temp))?;
+            temp.join(format!("course-{}", build_folder::key(&workbook.root)))
+        } else {
+            build_folder::for_workbook(&workbook.root).join("course")
+        };
         let new_copy = |name: String, claim| CleanCopy {
             dir: parent.join(name),
-            is_writable: true,
+            can_link: sandbox.is_some() && !switches_users,
             lab: lab.to_string(),
             stages: stages.clone(),
             _lock: claim,
@@ -80,7 +96,7 @@ impl CleanCopy {
         Ok(unlocked)
     }
 
-    pub fn student_dir(&self) -> PathBuf {
+    fn student_dir(&self) -> PathBuf {
         self.dir.join("now")
     }
 
@@ -162,10 +178,11 @@ impl CleanCopy {
             .iter()
             .flat_map(|target| build_folder::platforms(target));
         for target in platform_targets.chain(targets.clone()) {
+            remove(&target.join("mutants").join(&self.lab).join("kept"))?;
             let output = target.join(build_folder::PROFILE);
             for cache in entries(&output.join("incremental")) {
                 let name = cache.file_name().unwrap_or_default().to_string_lossy();
-                if name.starts_with("sim-") || name.starts_with("node-") {
+                if name == LIBRARY_CACHE || name.starts_with("sim-") || name.starts_with("node-") {
                     remove(&cache)?;
                 }
             }
@@ -201,7 +218,7 @@ impl CleanCopy {
     /// Copies the template to `now`, for the next student.
     pub fn reset(&self) -> Result<(), Error> {
         self.clear()?;
-        let should_link = |file: &Path| !self.is_writable && is_safe_to_link(file);
+        let should_link = |file: &Path| self.can_link && is_safe_to_link(file);
         copy(
             &self.cache_dir().join("clean"),
             &self.student_dir(),
@@ -211,8 +228,9 @@ impl CleanCopy {
         fs::create_dir_all(&temp).map_err(Error::file("create", &temp))
     }
 
-    /// Replaces the lab's directory with a student's files. A file that's identical to the
-    /// template's keeps its modification time, so that cargo doesn't recompile it.
+    /// Replaces the lab's code with a student's files. Our README stays, because they may include
+    /// it as documentation. A file that's identical to the template's keeps its modification time,
+    /// so that cargo doesn't recompile it.
     pub fn write_submission(&self, submission: &Files) -> Result<(), Error> {
         let dir = self.lab_dir();
         let mut files = Vec::new();
@@ -222,7 +240,11 @@ impl CleanCopy {
             files.push((path, bytes, mtime));
         }
 
-        remove(&dir)?;
+        for entry in entries(&dir) {
+            if !entry.ends_with("README.md") {
+                remove(&entry)?;
+            }
+        }
         for (path, bytes, mtime) in files {
             let parent = path.parent().unwrap_or(&dir);
             fs::create_dir_all(parent).map_err(Error::file("create", parent))?;
@@ -297,7 +319,8 @@ fn is_safe_to_link(file: &Path) -> bool {
 }
 
 /// Copies a file or a directory tree, hard-linking the files that `should_link` accepts. Preserves
-/// modification times, because cargo recompiles anything that's newer than its last build.
+/// modification times, because cargo recompiles anything that's newer than its last build. Only
+/// their owner can read the copies.
 fn copy(from: &Path, to: &Path, should_link: &dyn Fn(&Path) -> bool) -> Result<(), Error> {
     let metadata = fs::symlink_metadata(from).map_err(Error::file("read", from))?;
     if metadata.is_dir() {
@@ -321,7 +344,20 @@ fn copy(from: &Path, to: &Path, should_link: &dyn Fn(&Path) -> bool) -> Result<(
         .and_then(|()| fs::copy(from, to))
         .and_then(|_| fs::metadata(from)?.modified())
         .and_then(|mtime| set_mtime(to, mtime))
+        .and_then(|()| make_private(to))
         .map_err(Error::file("copy", from))
+}
+
+#[cfg(unix)]
+fn make_private(file: &Path) -> io::Result<()> {
+    use std::os::unix::fs::PermissionsExt;
+    let mode = fs::metadata(file)?.permissions().mode();
+    fs::set_permissions(file, fs::Permissions::from_mode(mode & 0o700))
+}
+
+#[cfg(not(unix))]
+fn make_private(_file: &Path) -> io::Result<()> {
+    Ok(())
 }
 
 fn set_mtime(file: &Path, time: SystemTime) -> io::Result<()> {

@@ -1,7 +1,9 @@
-//! Detects graded tests that a student copied into `tests/mine.rs`.
+//! Detects graded tests that a student copied into `tests/mine.rs`, and copies of the testing lab's
+//! referee in `src`.
 //!
 //! Students earn points when their own tests catch our bugs. The graded tests catch every bug, so a
-//! copy of one must not count. Copying the book's examples is allowed.
+//! copy of one must not count. Copying the book's examples is allowed. Likewise, the referee is the
+//! part of the testing lab's tests that does what the students' checkers have to do.
 //!
 //! We compare tests by their *shingles*, which are overlapping runs of tokens. Comments, layout,
 //! literals and variable names are ignored, so `w.run(ms(20))` and `world.run(ms(25))` both become
@@ -24,9 +26,14 @@ const COPIED_PERCENT: usize = 80;
 /// A test with fewer shingles can look like another one by chance. Only a literal copy of it
 /// counts.
 const MIN_SHINGLES: usize = 30;
+/// Students solve the same problem as the referee, so they may well write one of its shorter
+/// functions by themselves.
+const MIN_REFEREE_SHINGLES: usize = 100;
 
 /// The files among the graded tests that hold the book's examples.
 const EXAMPLES: [&str; 2] = ["mine.rs", "own_tests.rs"];
+/// The file among the graded tests that holds a referee.
+const REFEREE: &str = "spoilers/referee.rs";
 /// The files and directories that a student's tests may include.
 const HELPERS: [&str; 4] = ["support", "support.rs", "invariants", "own_tests.rs"];
 
@@ -100,7 +107,9 @@ struct Fingerprint {
 
 /// The graded tests of one lab.
 pub struct GradedTests {
-    fingerprints: Vec<Fingerprint>,
+    tests: Vec<Fingerprint>,
+    /// The referee's longer functions, if the lab has one.
+    referee: Vec<Fingerprint>,
 }
 
 impl GradedTests {
@@ -108,6 +117,7 @@ impl GradedTests {
     pub fn read(dir: &Path) -> Result<GradedTests, Error> {
         let mut examples = Vec::new();
         let mut graded = Vec::new();
+        let mut referee = Vec::new();
         let hidden = dir.join("hidden");
         for path in checksums::files_below(&[dir.to_path_buf()])? {
             if path.extension().is_none_or(|extension| extension != "rs")
@@ -116,6 +126,10 @@ impl GradedTests {
                 continue;
             }
             let text = fs::read_to_string(&path).map_err(Error::file("read", &path))?;
+            if path.ends_with(REFEREE) {
+                let bodies = functions(&text).into_iter().map(|function| function.body);
+                referee.extend(bodies.map(|body| text[body].to_string()));
+            }
             let bodies = tests_in(&text)
                 .into_iter()
                 .map(|test| text[test.body].to_string());
@@ -132,8 +146,10 @@ impl GradedTests {
             tokens: rust_text::words(body).concat(),
             shingles: &shingles(body) - &allowed,
         };
+        let is_long = |function: &Fingerprint| function.shingles.len() >= MIN_REFEREE_SHINGLES;
         Ok(GradedTests {
-            fingerprints: graded.iter().map(fingerprint).collect(),
+            tests: graded.iter().map(fingerprint).collect(),
+            referee: referee.iter().map(fingerprint).filter(is_long).collect(),
         })
     }
 
@@ -142,8 +158,7 @@ impl GradedTests {
     /// removed.
     pub fn remove_from(&self, work: &mut Work) -> Option<String> {
         let bytes = work.files.get_mut(Path::new(OWN_TESTS))?;
-        let mut text = String::from_utf8_lossy(bytes).into_owned();
-        if includes_other_code(&text) {
+        if includes_other_code(&String::from_utf8_lossy(bytes)) {
             *bytes = Vec::new();
             return Some(
                 "tests/mine.rs includes a file other than the lab's `support`, so its tests earn \
@@ -152,43 +167,66 @@ impl GradedTests {
             );
         }
 
-        let mut copied = functions(&text);
-        copied.retain(|function| self.is_copy(&text[function.body.clone()]));
-        if copied.is_empty() {
+        let names = replace_copies(bytes, &self.tests, "");
+        (!names.is_empty()).then(|| {
+            let names = listed(&names);
+            format!("copies of graded tests in tests/mine.rs earn no points: {names}")
+        })
+    }
+
+    /// Makes each function in `src` that's a copy of the referee's panic, so that only the tests
+    /// that need it fail. Returns a note if there are any.
+    pub fn remove_referee_from(&self, work: &mut Work) -> Option<String> {
+        if self.referee.is_empty() {
             return None;
         }
 
-        // Going backward keeps the remaining ranges valid.
-        for function in copied.iter().rev() {
-            let newlines = "\n".repeat(text[function.body.clone()].matches('\n').count());
-            text.replace_range(function.body.clone(), &format!("{{{newlines}}}"));
+        let panic = "panic!(\"this function is a copy of the referee's\")";
+        let mut names = Vec::new();
+        for (path, bytes) in &mut work.files {
+            if path.starts_with("src") {
+                names.extend(replace_copies(bytes, &self.referee, panic));
+            }
         }
-        *bytes = text.into_bytes();
-
-        let names: Vec<&str> = copied
-            .iter()
-            .map(|function| function.name.as_str())
-            .collect();
-        let names = listed(&names);
-        Some(format!(
-            "copies of graded tests in tests/mine.rs earn no points: {names}"
-        ))
-    }
-
-    fn is_copy(&self, body: &str) -> bool {
-        let tokens = rust_text::words(body).concat();
-        let shingles = shingles(body);
-        self.fingerprints.iter().any(|original| {
-            let total = original.shingles.len();
-            let shared = original.shingles.intersection(&shingles).count();
-            tokens == original.tokens
-                || (total >= MIN_SHINGLES && 100 * shared >= COPIED_PERCENT * total)
+        (!names.is_empty()).then(|| {
+            let names = listed(&names);
+            format!("copies of the tests' referee in src earn no points: {names}")
         })
     }
 }
 
+/// Puts `code` in place of the body of each function in `file` that's a copy of one of the
+/// `originals`, and returns their names. The line numbers don't change.
+fn replace_copies(file: &mut Vec<u8>, originals: &[Fingerprint], code: &str) -> Vec<String> {
+    let mut text = String::from_utf8_lossy(file).into_owned();
+    let mut copied = functions(&text);
+    copied.retain(|function| is_copy(&text[function.body.clone()], originals));
+    if copied.is_empty() {
+        return Vec::new();
+    }
+
+    // Going backward keeps the remaining ranges valid.
+    for function in copied.iter().rev() {
+        let newlines = "\n".repeat(text[function.body.clone()].matches('\n').count());
+        text.replace_range(function.body.clone(), &format!("{{{code}{newlines}}}"));
+    }
+    *file = text.into_bytes();
+    copied.into_iter().map(|function| function.name).collect()
+}
+
+fn is_copy(body: &str, originals: &[Fingerprint]) -> bool {
+    let tokens = rust_text::words(body).concat();
+    let shingles = shingles(body);
+    originals.iter().any(|original| {
+        let total = original.shingles.len();
+        let shared = original.shingles.intersection(&shingles).count();
+        tokens == original.tokens
+            || (total >= MIN_SHINGLES && 100 * shared >= COPIED_PERCENT * total)
+    })
+}
+
 /// Returns true if `source` pulls in code with `include!` or `#[path]`, other than the graded
-/// tests' helpers and the book's examples.
+/// tests' helpers and the book's examples, or if it includes a binary file.
 fn includes_other_code(source: &str) -> bool {
     let is_allowed = |path: &str| {
         let path = Path::new(path.trim_matches('"'));
@@ -199,9 +237,10 @@ fn includes_other_code(source: &str) -> bool {
         from_helper.next().is_some() && from_helper.all(|part| part != "..")
     };
 
-    rust_text::words(source)
-        .windows(4)
-        .any(|window| match window {
+    // These tests are linked with the reference, so the compiler can read its compiled library.
+    let tokens = rust_text::words(source);
+    tokens.iter().any(|token| token.contains("include_bytes"))
+        || tokens.windows(4).any(|window| match window {
             ["include", "!", _, path] | ["[", "path", "=", path] => !is_allowed(path),
             // This form occurs in `cfg_attr`. The extension rules out a named argument of
             // `format!`.
@@ -224,14 +263,20 @@ mod tests {
     /// Returns the note, and what remains of `own_tests`.
     fn check(lab: &str, own_tests: &str) -> (Option<String>, String) {
         let graded = GradedTests::read(&workbook("tests/graded").join(lab)).unwrap();
-        let mut work = Work {
-            files: [(OWN_TESTS.into(), own_tests.into())].into(),
+        let mut work = work_with(OWN_TESTS, own_tests);
+        (graded.remove_from(&mut work), only_file(work))
+    }
+
+    fn work_with(path: &str, text: &str) -> Work {
+        Work {
+            files: [(path.into(), text.into())].into(),
             handed_in: BTreeSet::new(),
             doubts: Vec::new(),
-        };
-        let note = graded.remove_from(&mut work);
-        let text = work.files.into_values().next().unwrap();
-        (note, String::from_utf8(text).unwrap())
+        }
+    }
+
+    fn only_file(work: Work) -> String {
+        String::from_utf8(work.files.into_values().next().unwrap()).unwrap()
     }
 
     fn read(path: &str) -> String {
@@ -259,12 +304,38 @@ mod tests {
         assert_eq!(tests.iter().filter(long).count(), 0);
     }
 
+    /// Returns the note for a testing lab whose checker is `code`, and what remains of it.
+    fn check_checker(code: &str) -> (Option<String>, String) {
+        let graded = GradedTests::read(&workbook("tests/graded/testing")).unwrap();
+        let mut work = work_with("src/checker.rs", code);
+        (graded.remove_referee_from(&mut work), only_file(work))
+    }
+
+    #[test]
+    fn a_disguised_referee_panics_and_real_checkers_stay() {
+        let referee = read("tests/graded/testing/support/common/spoilers/referee.rs");
+        let disguised = referee.replace("too_early", "soon").replace("says_", "is_");
+        let (note, left) = check_checker(&disguised);
+        assert!(note.unwrap().ends_with("points: lives, breaks"));
+        assert!(!left.contains("soon") && left.contains("panic!"));
+
+        let dirs = [
+            "solutions/testing/src",
+            "tests/proofs/labs/testing/variants",
+        ];
+        for file in checksums::files_below(&dirs.map(workbook)).unwrap() {
+            let code = fs::read_to_string(&file).unwrap();
+            assert_eq!(check_checker(&code), (None, code), "{file:?}");
+        }
+    }
+
     #[test]
     fn a_graded_file_cannot_be_included() {
         for line in [
             "#[path = \"../../../tests/graded/lock/s3_fencing.rs\"] mod mine;",
             "#[path = \"../../../tests/graded/lock/support/../s3_fencing.rs\"] mod mine;",
             "include!(concat!(\"../s3\", \"_fencing.rs\"));",
+            "use std::include_bytes as read; const OURS: &[u8] = read!(\"libdist_lock.rlib\");",
         ] {
             assert_eq!(check("lock", line).1, "", "{line}");
         }

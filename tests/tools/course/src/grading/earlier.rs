@@ -2,24 +2,19 @@
 //!
 //! An assignment is often graded several times, for example when late work arrives. A later run
 //! inherits the roster, the seed key, `--names` and `--tries`, unless the instructor passes new
-//! ones. It refuses to mix two assignments in one table, and only mixes seed keys with `--new-key`.
+//! ones. It refuses to mix two assignments in one table.
 
+use super::key;
 use crate::handout;
 use crate::options::Grade;
 use crate::results::conditions::Conditions;
 use crate::results::{Course, siblings};
 use crate::roster;
-use crate::submissions::Student;
 use crate::submissions::pattern::Pattern;
 use crate::submissions::selection::Tries;
 use lab::error::Error;
-use lab_core::report::seed_key::SeedKey;
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::{Workbook, standing};
-use std::path;
-
-/// Stands in for the key's ID in a run without a seed key.
-const NO_KEY_ID: &str = "public";
 
 /// Fills in `--seed-key`, `--names` and `--tries` from the earlier run, where this command line
 /// omits them. Returns a description of what's inherited, for the instructor.
@@ -41,14 +36,12 @@ pub fn restore_options(
         });
     }
 
-    // Releases up to 0.3.1 didn't store the file's name, but their manual calls it `seed.key`.
-    let key_file = earlier.seed_key_file.clone().unwrap_or("seed.key".into());
     if options.seed_key.is_none()
         && !options.new_key
-        && SeedKey::read(&key_file).is_ok_and(|key| key.id() == earlier.seed_key_id)
+        && let Some(file) = key::find_file(earlier, &options.output.dir)
     {
-        options.seed_key = Some(key_file.clone());
-        restored.push(format!("--seed-key {}", key_file.display()));
+        restored.push(format!("--seed-key {}", file.display()));
+        options.seed_key = Some(file);
     }
 
     if let (None, Some(text)) = (&options.names, earlier.conditions.option("--names")) {
@@ -64,8 +57,9 @@ pub fn restore_options(
     Ok(restored)
 }
 
-/// Builds this run's [`Course`], without any rows yet, from the options and the earlier run.
-/// `stages` is `None` if all stages count. Fails if the earlier run graded a different assignment.
+/// Builds this run's [`Course`], without its rows and its seed key, from the options and the
+/// earlier run. `stages` is `None` if all stages count. Fails if the earlier run graded a different
+/// assignment.
 pub fn build_course(
     workbook: &Workbook,
     earlier: Option<&Course>,
@@ -85,13 +79,11 @@ pub fn build_course(
 
     let roster = options.roster.as_deref().map(roster::read).transpose()?;
     let has_roster = roster.is_some() || earlier.is_some_and(|earlier| earlier.roster.is_some());
-    let key = options.seed_key.as_deref().map(SeedKey::read).transpose()?;
     let named_title = options.output.title.clone();
     let planned_title = options
         .assignment
         .as_ref()
         .and_then(|assignment| assignment.title.clone());
-    let key_file = options.seed_key.as_ref();
     let lab = workbook.lab(&options.lab)?;
     let chapters = lab
         .stages
@@ -103,8 +95,6 @@ pub fn build_course(
         version: 1,
         lab: options.lab.clone(),
         stages,
-        seed_key_id: key.as_ref().map_or(NO_KEY_ID, SeedKey::id).to_string(),
-        seed_key_file: key_file.and_then(|file| path::absolute(file).ok()),
         chapters: chapters.collect(),
         conditions: Conditions::new(workbook, options, dependencies, has_roster)?,
         shard: options.shard,
@@ -159,50 +149,4 @@ fn check_siblings(stages: Option<&StageSet>, options: &Grade) -> Result<(), Erro
         siblings::print_note(&dir);
     }
     Ok(())
-}
-
-/// Fails if the run would drop the seed key, or grade only part of the class with a different one.
-/// `--new-key` allows both.
-pub fn check_seed_key(
-    earlier: Option<&Course>,
-    course: &mut Course,
-    class: &[Student],
-    options: &Grade,
-) -> Result<(), Error> {
-    let out = &options.output.dir;
-    let Some(earlier) = earlier.filter(|earlier| earlier.seed_key_id != course.seed_key_id) else {
-        return Ok(());
-    };
-    if options.new_key {
-        return Ok(());
-    }
-
-    // A run without submissions only rewrites the tables, so it doesn't need the key.
-    if options.seed_key.is_none() && !class.iter().any(Student::has_uploads) {
-        course.seed_key_id.clone_from(&earlier.seed_key_id);
-        course.seed_key_file.clone_from(&earlier.seed_key_file);
-        return Ok(());
-    }
-
-    let is_graded_with_key = |name: &str| {
-        let has_submitted = |student: &Student| student.name == name && student.has_uploads();
-        options.seed_key.is_some() && (options.replaces_all() || class.iter().any(has_submitted))
-    };
-    if !earlier.keeps_work(out, is_graded_with_key) {
-        return Ok(());
-    }
-
-    let advice = match &earlier.seed_key_file {
-        _ if earlier.seed_key_id == NO_KEY_ID => "no seed key. Leave out --seed-key".into(),
-        Some(file) => format!(
-            "a different seed key, which was in {} at the time. Pass that key with --seed-key",
-            file.display()
-        ),
-        None => "a different seed key. Pass that key with --seed-key".into(),
-    };
-    Err(Error::Usage(format!(
-        "the students in {} were graded with {advice}, so that everyone gets the same tests. Or \
-         add --new-key and regrade all submissions",
-        out.display()
-    )))
 }

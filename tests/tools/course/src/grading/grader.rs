@@ -2,9 +2,11 @@
 //!
 //! We write the student's files into a [`CleanCopy`] of the workbook, and run `cargo lab grade`
 //! there as a child process. Its stdout is a JSON report, and its stderr becomes the log.
+//!
+//! Hidden tests run last, in a second process. No test whose output a student sees can then learn
+//! anything from them.
 
 use super::clean_copy::{self, CleanCopy};
-use super::container::Engine;
 use super::copied_tests::GradedTests;
 use super::hidden::HiddenTests;
 use super::{assessment, log, program, reference};
@@ -43,46 +45,21 @@ pub struct Grader<'a> {
     /// A hash of everything that is compiled for all students.
     release_hash: String,
     key: Option<KeyFile>,
-    isolation: Isolation,
+    sandbox: Option<Sandbox>,
     in_handout: bool,
     time_limit: Duration,
     /// The files that we change in the clean copy. A report shouldn't list them as modified.
     patched_files: Vec<String>,
 }
 
-/// The secret from `--seed-key`, which determines the seeds of the random tests.
+/// The secret that determines the seeds of the random tests.
 struct KeyFile {
     /// Made absolute, because the child process runs in another directory.
     path: PathBuf,
     key: SeedKey,
 }
 
-/// What separates a student's code from the rest of the machine.
-enum Isolation {
-    None,
-    Sandbox(Sandbox),
-    Container(Engine),
-}
-
-impl Isolation {
-    /// Finds the sandbox, or falls back on a container engine.
-    fn find(root: &Path, lab: &str) -> Result<Isolation, Error> {
-        let no_sandbox = match Sandbox::find(root, lab)? {
-            Ok(sandbox) => return Ok(Isolation::Sandbox(sandbox)),
-            Err(reason) => reason,
-        };
-        match Engine::find(root)? {
-            Ok(engine) => Ok(Isolation::Container(engine)),
-            Err(no_engine) => Err(Error::Environment(format!(
-                "students' code has to run in a sandbox, but none is available: {no_sandbox}; \
-                 {no_engine}. Install bubblewrap (`apt install bubblewrap`), or use --no-sandbox \
-                 on a machine that has nothing else on it"
-            ))),
-        }
-    }
-}
-
-/// The result of one `cargo lab grade` process.
+/// The result of `cargo lab grade`.
 struct ChildOutput {
     /// `None` if the process didn't print a valid report.
     report: Option<Report>,
@@ -94,27 +71,23 @@ struct ChildOutput {
 impl<'a> Grader<'a> {
     pub fn new(
         workbook: &'a Workbook,
-        lab: &'a Lab,
         stages: StageSet,
         skeleton: &'a Skeleton,
         hidden: HiddenTests,
+        sandbox: Option<Sandbox>,
+        key_file: Option<&Path>,
         options: &Grade,
     ) -> Result<Grader<'a>, Error> {
-        let key = match &options.seed_key {
+        let lab = workbook.lab(&options.lab)?;
+        let key = match key_file {
             Some(path) => Some(KeyFile {
-                path: fs::canonicalize(path).unwrap_or_else(|_| path.clone()),
+                path: fs::canonicalize(path).unwrap_or_else(|_| path.into()),
                 key: SeedKey::read(path)?,
             }),
             None => None,
         };
-        let isolation = if options.no_sandbox {
-            Isolation::None
-        } else {
-            Isolation::find(&workbook.root, &lab.name)?
-        };
 
-        let mut copy = CleanCopy::claim(workbook, &lab.name, &stages)?;
-        copy.is_writable = !matches!(isolation, Isolation::Sandbox(_));
+        let copy = CleanCopy::claim(workbook, &lab.name, &stages, sandbox.as_ref())?;
         let copy_path = copy.workbook_dir().display().to_string();
         let toolchain = grade::toolchain();
 
@@ -137,7 +110,7 @@ impl<'a> Grader<'a> {
             hidden,
             copy,
             key,
-            isolation,
+            sandbox,
             patched_files,
         })
     }
@@ -203,6 +176,7 @@ impl<'a> Grader<'a> {
         self.prepare()?;
         let mut notes: Vec<String> = selection::partial_note(&work).into_iter().collect();
         notes.extend(self.graded_tests.remove_from(&mut work));
+        notes.extend(self.graded_tests.remove_referee_from(&mut work));
 
         // Failing to write the files only affects this student, while failing to run ends the
         // command.
@@ -264,16 +238,30 @@ impl<'a> Grader<'a> {
         }
     }
 
-    /// Runs `cargo lab grade` on the files that are in the clean copy.
+    /// Runs the public and the hidden tests on the files that are in the clean copy. The hidden
+    /// tests become the report's last stage.
     fn run(&self) -> Result<ChildOutput, Error> {
         let start = Instant::now();
+        let public = self.run_stages(&self.stages.to_string(), program::TARGET, start)?;
+        if self.hidden.is_empty() || public.report.is_none() {
+            return Ok(public);
+        }
+
+        let stage = HiddenTests::stage_number(self.lab).to_string();
+        let hidden = self.run_stages(&stage, &HiddenTests::target(self.lab), start)?;
+        Ok(ChildOutput {
+            report: public.report.zip(hidden.report).map(join_reports),
+            log: public.log + &hidden.log,
+            ..hidden
+        })
+    }
+
+    /// Runs `cargo lab grade` on the `stages`, which are all in the test program `target`. The time
+    /// limit counts from `start`.
+    fn run_stages(&self, stages: &str, target: &str, start: Instant) -> Result<ChildOutput, Error> {
         let log_path = self.copy.log_path();
         let log = File::create(&log_path).map_err(Error::file("write", &log_path))?;
-        let mut command = launcher::guarded(&self.command()?)?;
-        if let Isolation::Container(engine) = &self.isolation {
-            let files: Vec<&Path> = self.key.iter().map(|file| file.path.as_path()).collect();
-            command = engine.wrap(&command, &self.copy.student_dir(), &files)?;
-        }
+        let mut command = launcher::guarded(&self.command(stages, target)?)?;
         command
             .current_dir(self.copy.workbook_dir())
             .stdin(Stdio::piped())
@@ -284,7 +272,8 @@ impl<'a> Grader<'a> {
         let mut child = command
             .spawn()
             .map_err(Error::file("start", Path::new("cargo lab grade")))?;
-        let (stdout, timed_out) = read_stdout(&mut child, self.time_limit);
+        let time_left = self.time_limit.saturating_sub(start.elapsed());
+        let (stdout, timed_out) = read_stdout(&mut child, time_left);
         child.wait().map_err(Error::file("wait for", &log_path))?;
 
         let mut report: Option<Report> = serde_json::from_str(&self.redact_key(&stdout)).ok();
@@ -299,16 +288,15 @@ impl<'a> Grader<'a> {
         })
     }
 
-    fn command(&self) -> Result<Command, Error> {
+    fn command(&self, stages: &str, target: &str) -> Result<Command, Error> {
         let mut command = Command::new(launcher::current_exe()?);
         command.args(["grade", &self.lab.name, "--format", "json", "--plain"]);
-        let stages = self.hidden.with_hidden_stage(self.lab, self.stages.clone());
-        command.arg("--stages").arg(stages.to_string());
+        command.args(["--stages", stages]);
         if let Some(file) = &self.key {
             command.arg("--seed-key").arg(&file.path);
         }
 
-        command.env(grade::ALL_STAGES_VAR, program::TARGET);
+        command.env(grade::ALL_STAGES_VAR, target);
         // A backtrace takes longer than most tests, and has no line numbers without debug
         // information.
         command.env("RUST_BACKTRACE", "0");
@@ -317,15 +305,10 @@ impl<'a> Grader<'a> {
             command.env(name, self.copy.temp_dir());
         }
 
-        match &self.isolation {
-            Isolation::Sandbox(sandbox) => {
-                let mut sandbox = sandbox.clone();
-                sandbox.workbook = self.copy.workbook_dir();
-                sandbox.target = self.copy.target_dir();
-                command.env(sandbox::VARIABLE, sandbox.to_json()?)
-            }
-            _ => command.env_remove(sandbox::VARIABLE),
-        };
+        command.env_remove(sandbox::VARIABLE);
+        if let Some(sandbox) = &self.sandbox {
+            sandbox.apply_to(&mut command, &self.copy.workbook_dir())?;
+        }
         Ok(command)
     }
 
@@ -338,6 +321,18 @@ impl<'a> Grader<'a> {
             None => text.to_string(),
         }
     }
+}
+
+/// Appends the stages of the second report to the first. Both are about one lab.
+fn join_reports((mut first, second): (Report, Report)) -> Report {
+    first.points = first.points + second.points;
+    first.max = first.max + second.max;
+    for (lab, more) in first.labs.iter_mut().zip(second.labs) {
+        lab.points = lab.points + more.points;
+        lab.max = lab.max + more.max;
+        lab.stages.extend(more.stages);
+    }
+    first
 }
 
 /// Reads the child's stdout to the end, stopping the child after `time_limit`. Returns the output,

@@ -17,7 +17,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::points::Points;
 use lab_core::workbook::stage_set::StageSet;
-use lab_core::workbook::verdict::{StageResult, TestResult, Verdict, machine};
+use lab_core::workbook::verdict::{TestResult, Verdict, machine};
 use serde::Deserialize;
 use std::fmt::Write;
 use std::fs;
@@ -109,13 +109,9 @@ impl HiddenTests {
         self
     }
 
-    /// Adds the extra stage to `stages`, if there are any hidden tests.
-    pub fn with_hidden_stage(&self, lab: &Lab, stages: StageSet) -> StageSet {
-        if self.is_empty() {
-            stages
-        } else {
-            stages.with(lab.stages.len() as u32 + 1)
-        }
+    /// Returns the number of the extra stage.
+    pub fn stage_number(lab: &Lab) -> usize {
+        lab.stages.len() + 1
     }
 
     pub fn is_empty(&self) -> bool {
@@ -134,7 +130,7 @@ impl HiddenTests {
     /// Returns the name of the extra stage's test target. The sandbox relies on the suffix to
     /// decide which crate may see the hidden files.
     pub fn target(lab: &Lab) -> String {
-        format!("s{}_hidden", lab.stages.len() + 1)
+        format!("s{}_hidden", HiddenTests::stage_number(lab))
     }
 
     /// Returns the extra stage as text to append to `lab.toml`.
@@ -154,7 +150,7 @@ impl HiddenTests {
              features = {features:?}\n\
              hints = [\"\", \"\", \"\"]\n\
              tests = [\n",
-            lab.stages.len() + 1
+            HiddenTests::stage_number(lab)
         );
         for Row { name, points, .. } in &self.tests {
             // Writing to a String does not fail.
@@ -179,8 +175,6 @@ impl HiddenTests {
             .pop()
             .map(|stage| stage.tests)
             .unwrap_or_default();
-
-        conceal_compiler_errors(&mut lab.stages);
 
         for (number, (row, mut result)) in (1..).zip(self.tests.iter().zip(results)) {
             // If an independent stage doesn't compile, the test ran against the skeleton's version
@@ -214,16 +208,6 @@ impl HiddenTests {
             }
         }
         details
-    }
-}
-
-/// Replaces the messages that quote a hidden test. A stage that doesn't compile may report the
-/// compiler's first error, wherever that is.
-fn conceal_compiler_errors(stages: &mut [StageResult]) {
-    for test in stages.iter_mut().flat_map(|stage| &mut stage.tests) {
-        if test.verdict == Verdict::NotBuilt && test.message.contains("hidden/") {
-            test.message = "the tests do not compile with this code".into();
-        }
     }
 }
 

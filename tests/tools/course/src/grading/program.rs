@@ -22,7 +22,7 @@ pub fn patched_files(lab: &str) -> [String; 3] {
         .map(|file| format!("tests/graded/{lab}/{file}"))
 }
 
-/// Adds the program and the hidden tests to the workbook at `root`, and writes a cargo
+/// Adds the program and another for the hidden tests to the workbook at `root`, and writes a cargo
 /// configuration into its parent directory.
 pub fn add(lab: &Lab, assigned: &StageSet, hidden: &HiddenTests, root: &Path) -> Result<(), Error> {
     let [cargo_toml, program, lab_toml] = patched_files(&lab.name).map(|file| root.join(file));
@@ -33,12 +33,11 @@ pub fn add(lab: &Lab, assigned: &StageSet, hidden: &HiddenTests, root: &Path) ->
         .stages
         .iter()
         .filter(|stage| assigned.contains(stage.number()));
-    let mut modules =
+    let modules =
         programs::combined_program(assigned.collect(), program.parent().unwrap_or(root), "");
     append(&cargo_toml, &test_target(TARGET, &format!("{TARGET}.rs")))?;
     if !hidden.is_empty() {
         let name = HiddenTests::target(lab);
-        modules += &format!("#[path = \"{}\"]\nmod {name};\n", hidden::SOURCE);
         append(&cargo_toml, &test_target(&name, hidden::SOURCE))?;
         append(&lab_toml, &hidden.stage_toml(lab))?;
     }

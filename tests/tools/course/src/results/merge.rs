@@ -5,13 +5,14 @@
 //! results, the parts add to them under the same [`Store`] rules as another `grade` run.
 
 use super::record::{self, Record, Status};
-use super::store::{Arrival, REASSIGNED, Store, copy_files, is_same_dir};
+use super::store::{Arrival, REASSIGNED, Store, copy_files, is_same_dir, key_file};
 use super::{Course, gradebook, rows, siblings, sources};
 use crate::options::{Merge, Output, Shard};
 use crate::text::print_escaped;
 use lab::error::Error;
 use lab::style;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 use std::path::Path;
 
 /// Merges the parts. Returns true if no part, result or student ID is missing, and no row needs a
@@ -50,6 +51,7 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
         &sources::skeleton_dir(parts[0].dir),
         &sources::skeleton_dir(out),
     )?;
+    copy_key(parts[0].dir, out, &merged.seed_key_id)?;
     let mut missing = missing_parts(&courses);
     missing.extend(import_rows(
         &mut store,
@@ -477,6 +479,16 @@ fn import_result(
         new.write(out)?;
     }
     Ok(true)
+}
+
+/// Copies the seed key if `grade` created it, because late submissions need it after the parts are
+/// deleted.
+fn copy_key(part: &Path, out: &Path, id: &str) -> Result<(), Error> {
+    let [from, to] = [part, out].map(|dir| key_file(dir, id));
+    if from.exists() && !to.exists() {
+        fs::copy(&from, &to).map_err(Error::file("copy", &from))?;
+    }
+    Ok(())
 }
 
 /// Replaces the sources in `to`. The old ones are deleted first, because the student may have

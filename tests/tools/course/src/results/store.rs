@@ -14,7 +14,7 @@ use lab_core::workbook::durable::{self, Claim};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::Write;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The note for a row whose submission went to another row, for example because the roster's groups
 /// were corrected.
@@ -24,6 +24,11 @@ pub const REASSIGNED: &str = "the submission that was graded for this student no
 /// The changes that no summary has listed yet. They're in a file so that they survive an
 /// interrupted run.
 const CHANGES: &str = ".changes";
+
+/// Returns where the results in `dir` keep a seed key that `grade` created.
+pub fn key_file(dir: &Path, id: &str) -> PathBuf {
+    dir.join(format!("seed-{id}.key"))
+}
 
 /// What this run found for one student.
 pub struct Arrival {
