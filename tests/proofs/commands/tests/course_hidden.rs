@@ -113,3 +113,18 @@ fn copied_graded_tests_earn_no_points_for_own_tests() {
         "{gradescope}"
     );
 }
+
+#[test]
+fn a_stage_that_breaks_a_rule_earns_nothing_from_hidden_tests() {
+    let class = Class::new("hidden_rule");
+    class.hide_tests();
+    let manifest = "tests/graded/toy/lab.toml";
+    class
+        .copy
+        .edit(manifest, "order = 1", "order = 1\nindependent = true");
+    let clock = "pub fn now() -> std::time::Instant { std::time::Instant::now() }\n";
+    class.hand_in("ann/src/lib.rs", &(class.reference() + clock));
+    class
+        .grade("--no-sandbox --stages 1")
+        .has("ann  0 of 12 points");
+}

@@ -189,6 +189,11 @@ impl HiddenTests {
                 result.verdict = Verdict::NotBuilt;
                 result.points = Points::default();
             }
+            // A stage that breaks a rule for the source code fails all of its tests.
+            if first_test.is_some_and(|test| test.untried) {
+                result.verdict = Verdict::Failed;
+                result.points = Points::default();
+            }
 
             let name = format!("{HIDDEN_PREFIX}{number}");
             let _ = writeln!(
