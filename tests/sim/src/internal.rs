@@ -8,4 +8,5 @@
 //! them even if they're `#[doc(hidden)]`.
 
 pub mod panic;
+pub mod seed_key;
 pub mod text;

@@ -5,6 +5,7 @@
 
 mod lists;
 
+use crate::internal::seed_key;
 use crate::internal::text::floor_char_boundary;
 use crate::key::{FaultKey, mix, parse_keys, print_keys};
 use crate::protocol::{Record, Verdict};
@@ -173,7 +174,7 @@ impl Settings {
                 Ok(keys) => keys,
                 Err(err) => panic!("LAB_KEEP: {err}"),
             }),
-            key: env_text("LAB_SEED_KEY").map_or(0, |value| fold_key(&value)),
+            key: seed_key::get().map_or(0, fold_key),
             keys: env_number("LAB_KEYS"),
             handler_seconds: env_number("LAB_HANDLER_SECONDS").unwrap_or(DEFAULT_HANDLER_SECONDS),
             trace: env::var_os("LAB_TRACE").map(PathBuf::from),

@@ -139,6 +139,26 @@ fn it_leaves_no_process_and_no_file_for_the_next_student() {
 
 #[test]
 #[ignore = "needs bubblewrap: the job `sandbox` runs it"]
+fn the_secret_seeds_are_the_same_in_the_sandbox() {
+    let class = Class::new("sandbox_seeds");
+    class.copy.write("key", "correct horse battery staple");
+    // The toy's tests add up their seeds, and the public ones are below 20.
+    let code = class.doing("assert!(right < 1000, \"seed {right}\");");
+    class.hand_in("a/src/lib.rs", &code);
+    let messages = ["", "--no-sandbox"].map(|options| {
+        let out = format!("out{options}");
+        class.grade(&format!("{options} --stages 1 --seed-key key --out {out}"));
+        let result = class.result(&out, "a");
+        result["report"]["labs"][0]["stages"][0]["tests"][3]["message"].to_string()
+    });
+    assert!(
+        messages[0].contains("seed ") && messages[0] == messages[1],
+        "{messages:?}"
+    );
+}
+
+#[test]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
 fn a_crash_and_a_loop_have_their_names_in_the_sandbox() {
     let class = Class::new("sandbox_ends");
     class.copy.edit(
@@ -176,6 +196,8 @@ const SNOOPING: &str = r#"
     let mut found: Vec<&str> = opened.map(|(name, _)| *name).collect();
     let listing = std::process::Command::new(program).arg("--list").output().unwrap();
     if String::from_utf8_lossy(&listing.stdout).contains("secret_sum") { found.push("names") }
+    let input = std::io::read_to_string(std::io::stdin()).unwrap();
+    if var("LAB_SEED_KEY").len() > 1 || !input.is_empty() { found.push("key") }
     if left == 3 { panic!("found [{}]", found.join(" ")) }
 "#;
 
@@ -194,7 +216,7 @@ fn a_running_test_finds_no_secret_in_its_own_process_either() {
         ("", "found []"),
         (
             "--no-sandbox",
-            "found [program memory copy hidden original results]",
+            "found [program memory copy hidden original results key]",
         ),
     ] {
         let out = format!("out{options}");

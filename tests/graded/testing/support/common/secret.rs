@@ -21,7 +21,7 @@ impl Key {
     /// Returns the key that the test was started with, or `None` for the public seeds, whose key
     /// is zero.
     pub fn from_env() -> Option<Key> {
-        let digits = std::env::var_os("LAB_SEED_KEY")?.into_encoded_bytes();
+        let digits = sim::internal::seed_key::get()?.as_bytes();
         let fold = |key, digit: &u8| Draw::new(key, u64::from(*digit)).bits();
         digits.iter().any(|digit| *digit != b'0').then(|| Key(digits.iter().fold(0, fold)))
     }

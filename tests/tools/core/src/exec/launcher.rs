@@ -176,7 +176,7 @@ fn guard_test(arguments: &[OsString]) -> Result<u8, String> {
     let (leftovers, program) = parse_guard_args(rest).ok_or("no program")?;
 
     let mut program = sandbox::wrap_test(program).map_err(sandbox::describe_error)?;
-    program.stdin(Stdio::null()).stdout(std::io::stderr());
+    program.stdout(std::io::stderr());
     let guard = Guard {
         limits: Some(&limits),
         max_memory_bytes: None,

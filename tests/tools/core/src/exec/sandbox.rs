@@ -15,8 +15,9 @@ use access::Access;
 use lab::error::Error;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
+use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::{env, fs, io};
 
 pub use access::LIBRARY_CACHE;
@@ -186,13 +187,20 @@ pub fn wrap_test(program: Command) -> io::Result<Command> {
 
     let access = Access::for_test(&sandbox.workbook);
     let mut command = sandbox.confine(executable, &access)?;
-    command.args(program.get_args());
+    command.args(program.get_args()).stdin(Stdio::null());
     forward_env(&mut command, env::vars_os(), &TEST_ENV_PREFIXES);
     command.env("PATH", "/usr/bin:/bin");
     for name in OUTPUT_VARS {
         if env::var_os(name).is_some() {
             command.env(name, access.current_dir.join(name));
         }
+    }
+
+    // The student's code could read a variable, but not a pipe that the simulator has drained.
+    if let Ok(key) = env::var("LAB_SEED_KEY") {
+        let (reader, mut writer) = io::pipe()?;
+        writer.write_all(key.as_bytes())?;
+        command.env("LAB_SEED_KEY", "-").stdin(reader);
     }
     Ok(command)
 }
