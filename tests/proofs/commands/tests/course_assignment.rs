@@ -64,8 +64,10 @@ fn the_counted_sources_are_kept_and_equal_ones_are_noted_across_shards() {
     class.hand_in("cy/src/lib.rs", &class.doing("let _ = 2;"));
     class.hand_in("di/src/lib.rs", &class.skeleton());
     class.hand_in("ed/src/lib.rs", &class.skeleton());
+    class.copy.write("key", "the parts' key");
     for part in 1..=2 {
-        let options = format!("--no-sandbox --stages 1 --shard {part}/2 --out part-{part}");
+        let options =
+            format!("--no-sandbox --stages 1 --seed-key key --shard {part}/2 --out part-{part}");
         class.grade(&options).ends_with(0);
     }
     class

@@ -638,9 +638,12 @@ fn a_run_in_another_folder_finds_the_results_or_names_them() {
 fn a_hand_in_that_a_run_has_seen_and_not_graded_gets_no_zero() {
     for (before, options) in [("", "--student 2"), ("--out other", "--shard 1/99")] {
         let class = class("results_seen");
+        class.copy.write("key", "the parts' key");
         class.grade(&format!("--no-sandbox --roster roster {before}"));
         class.hand_in("ann_1_20_lib.rs", &class.skeleton());
-        class.grade(&format!("--no-sandbox --roster roster {options}"));
+        class.grade(&format!(
+            "--no-sandbox --roster roster --seed-key key {options}"
+        ));
         arrive(&class, &[], "").has("without Ann (needs a look)");
         arrive(&class, &[], "--student 1 --replace").ends_with(0);
         class.copy.write("roster", "Name\nFay\n");
