@@ -85,6 +85,9 @@ fn star_lines(progress: &Progress, lab: &Lab, stage: &Stage) -> String {
         let mut designs = lab.costs.0.values().flat_map(|test| test.values());
         let label = if designs.any(|costs| costs.contains_key(&name)) {
             format!("beats our designs: {}", name.trim_end_matches(", ms"))
+        } else if stage.tests().iter().any(|test| test.is_called(&name)) {
+            // The test earned a star when this progress was saved, but it's now worth points.
+            continue;
         } else {
             // Saved progress has a test's title without its capitals and punctuation.
             let star = stage.stars.iter().find(|star| star.is_called(&name));

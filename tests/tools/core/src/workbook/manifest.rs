@@ -219,8 +219,8 @@ impl Test {
         names.any(|name| as_name(name) == word)
     }
 
-    /// Returns true for a test with `points = 0`, which only shows progress. That doesn't include
-    /// star tests.
+    /// Returns true for a test with `points = 0`, such as one that only decides whether other tests
+    /// count. That doesn't include star tests.
     pub fn has_zero_points(&self) -> bool {
         self.points == Some(Points::default())
     }

@@ -59,26 +59,16 @@ impl Lab {
         self.lent = lent;
     }
 
-    /// Adds the step's extra and borrowed tests to its stage. An extra test that would earn a star
-    /// in the full course becomes required instead.
+    /// Adds the step's extra and borrowed tests to its stage.
     pub fn add_extra_tests(&mut self, step: &Step) {
         let Some(index) = self.stages.iter().position(|stage| step.is(self, stage)) else {
             return;
         };
 
-        let is_extra = |star: &mut Test| step.extra.contains(&star.name);
-        let stars: Vec<Test> = self.stages[index].stars.extract_if(.., is_extra).collect();
-
         let own_target = || self.stages[index].target();
         let mut tests = Vec::new();
         for name in &step.extra {
-            let mut test = Test::extra(name, own_target(), None);
-            if let Some(star) = stars.iter().find(|star| star.name == *name) {
-                test.title.clone_from(&star.title);
-                test.invariant.clone_from(&star.invariant);
-                test.kind = star.kind;
-            }
-            tests.push(test);
+            tests.push(Test::extra(name, own_target(), None));
         }
         for (name, borrowed) in &step.borrows {
             let has_test = |stage: &&Stage| stage.tests().iter().any(|test| test.name == *name);

@@ -36,25 +36,6 @@ fn own_tests_take_fifteen_percent_and_the_rest_is_shared() {
 }
 
 #[test]
-fn a_star_that_a_step_requires_becomes_a_test_without_points() {
-    let stars = r#"stars = [
-        { name = "required", invariant = "T-I3", kind = "judged" },
-        { name = "optional", invariant = "T-I4", kind = "judged" },
-    ]"#;
-    let step = "lab = 'toy'\nstage = 1\ntasks = []\nextra = ['required']";
-    let mut lab = parse_and_validate(&format!("{VALID_LAB}{stars}")).unwrap();
-    lab.add_extra_tests(&parse(Path::new("short-course.toml"), step).unwrap());
-
-    let stage = &lab.stages[0];
-    let names: Vec<&str> = stage.all_tests().map(|test| &*test.name).collect();
-    assert_eq!(names, ["one", "two", "required", "optional"]);
-    let required = &stage.tests()[2];
-    assert!(required.extra.is_some() && required.has_zero_points());
-    assert_eq!(required.invariant, "T-I3");
-    assert_eq!(required.kind, Kind::Judged);
-}
-
-#[test]
 fn a_missing_field_is_reported_with_its_line() {
     let error = parse_and_validate(&VALID_LAB.replace(", kind = \"swarm\"", "")).unwrap_err();
     assert!(
