@@ -161,6 +161,20 @@ fn points_and_finished_stages_stay() {
 }
 
 #[test]
+fn an_update_does_not_excuse_a_test_that_is_known_to_fail() {
+    let (old, _) = finished("update_known");
+    // The short course records its extra tests like this, and a release can make one a regular test.
+    let passed = r#""two_and_two_are_four": true,"#;
+    let with_failed = format!(r#"{passed} "a_new_test": false,"#);
+    old.edit(".lab/progress.json", passed, &with_failed);
+
+    let new = next("update_known_new");
+    new.lab("update ../update_known").ends_with(0);
+    let after = points(&old);
+    assert!(after.starts_with("0 of 3 stages done · 14.92/"), "{after}");
+}
+
+#[test]
 fn an_update_that_could_not_keep_the_points_is_done_again() {
     let (old, before) = finished("update_full");
     let new = next("update_full_new");

@@ -160,6 +160,7 @@ fn targets(module: &Module, text: &str) -> Vec<(usize, Target)> {
                     None => Target::ComputedPath,
                 });
             }
+            ["mod", "$", _, "{", ..] if path_attribute.is_none() => {}
             ["mod", "$", ..] if path_attribute.is_none() => add(Target::UnnamedModule),
             ["mod", "r", "#", name, end, ..] | ["mod", name, end, ..] => {
                 let directory = inline_dir().unwrap_or(&module.directory).join(name);

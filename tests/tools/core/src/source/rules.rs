@@ -13,7 +13,7 @@ use crate::workbook::Workbook;
 use crate::workbook::manifest::{Lab, Stage};
 use lab::modules;
 use lab::portable::slashed;
-use lab::rust_text::code_only;
+use lab::rust_text::{code_only, tokens};
 use lab::skeleton::Sources;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -169,14 +169,15 @@ fn blank_out_tests(source: &mut String) {
         "#[test]",
         "#[tokio::test",
     ];
-    if !ATTRIBUTES
-        .iter()
-        .any(|attribute| source.contains(attribute))
-    {
+    const WHOLE_FILE: &str = "#![cfg(test)]";
+    if !source.contains("test") {
         return;
     }
 
     let mut code = code_only(source);
+    if code.trim_start().starts_with(WHOLE_FILE) {
+        return source.clear();
+    }
     for attribute in ATTRIBUTES {
         while let Some(offset) = code.find(attribute) {
             let item = offset..offset + item_length(&code[offset..]);
@@ -190,12 +191,16 @@ fn blank_out_tests(source: &mut String) {
 /// Returns the length in bytes of the item or field at the start of `code`.
 fn item_length(code: &str) -> usize {
     let mut depth = 0;
-    for (offset, character) in code.char_indices() {
-        match (character, depth) {
-            ('(' | '[' | '{', _) => depth += 1,
-            ('}', 1) => return offset + 1,
-            (';' | ',' | ')' | ']' | '}', 0) => return offset,
-            (')' | ']' | '}', _) => depth -= 1,
+    // A comma ends a field, but an item can have one in its generics or its `where` clause.
+    let mut is_item = false;
+    for token in tokens(code) {
+        match (&code[token.clone()], depth) {
+            ("fn" | "impl" | "trait" | "static" | "const" | "type", 0) => is_item = true,
+            ("(" | "[" | "{", _) => depth += 1,
+            ("}", 1) => return token.end,
+            (",", 0) if is_item => {}
+            (";" | "," | ")" | "]" | "}", 0) => return token.start,
+            (")" | "]" | "}", _) => depth -= 1,
             _ => {}
         }
     }

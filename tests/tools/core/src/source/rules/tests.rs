@@ -67,6 +67,10 @@ fn other_clocks_and_code_that_is_not_simulated_are_left_alone() {
         "use std::time::Duration; struct Instant; fn f() { Instant::now() }",
         "// std::time::Instant::now()\nconst Ä: &str = \"std::time::Instant::now()\";",
         "#[cfg(test)]\nmod tests { use super::*; fn f() { std::time::Instant::now() } }",
+        "#[test] fn f() -> Result<(), String> { std::time::Instant::now() }",
+        "#[cfg(test)] impl<K, V> Table<K, V> { fn f() { std::time::Instant::now() } }",
+        "//! Tests.\n#![cfg(test)]\nfn f() { std::time::Instant::now() }",
+        "macro_rules! m { ($a:ident) => { mod $a {} } } #[cfg(test)] mod helper;",
         "use a::b; use b::a; fn f() { a::now() } use std::{",
     ] {
         assert!(lines(source).is_empty(), "{source}");

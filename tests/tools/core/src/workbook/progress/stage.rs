@@ -36,8 +36,8 @@ pub struct StageProgress {
     /// our designs. They aren't worth points.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub honours: BTreeSet<String>,
-    /// The stage's points before an update, without the cost of hints. They count until the new
-    /// tests have had their say.
+    /// The stage's points before an update, without the cost of hints. They count until the next
+    /// complete run.
     #[serde(default, skip_serializing_if = "is_zero")]
     kept: Points,
     /// Whether the stage was done before that update.
@@ -90,7 +90,8 @@ impl StageProgress {
         }
 
         if is_complete(stage, result) {
-            self.forget_update();
+            self.kept = Points::default();
+            self.was_done = false;
             if self.checked_with.as_deref() != Some(version) {
                 self.checked_with = Some(version.to_string());
                 self.best.clear();
@@ -116,10 +117,6 @@ impl StageProgress {
             }
             _ => {
                 self.tests.insert(test.name.clone(), false);
-                // In a stage that was done, this can only be a new test.
-                if self.was_done && !test.is_own() && is_decided(test) {
-                    self.forget_update();
-                }
             }
         }
     }
@@ -145,18 +142,16 @@ impl StageProgress {
         self.was_done |= is_done;
     }
 
-    fn forget_update(&mut self) {
-        self.kept = Points::default();
-        self.was_done = false;
-    }
-
     /// Returns true if one run passed all of the stage's graded tests. The learner's own tests add
     /// points, but aren't required. A stage stays done until a test that it gained has run, whether
     /// that test came with an update or with the short course.
     pub(super) fn is_done(&self, stage: &Stage) -> bool {
-        let is_pending = |test: &Test| test.extra.is_some() && !self.tests.contains_key(&test.name);
+        let is_excused = |test: &Test| match self.tests.get(&test.name) {
+            None => self.was_done || test.extra.is_some(),
+            Some(has_ever_passed) => self.was_done && *has_ever_passed,
+        };
         let mut tests = stage.tests().iter();
-        self.was_done || tests.all(|test| self.best.contains(&test.name) || is_pending(test))
+        tests.all(|test| self.best.contains(&test.name) || is_excused(test))
     }
 
     /// Returns the points for the learner's own tests. `bug_tests` are the names under which the
@@ -174,7 +169,12 @@ impl StageProgress {
     pub(super) fn points(&self, stage: &Stage, bug_tests: &[String]) -> Points {
         let (graded, _) = rank(stage, &self.best);
         let earned = graded + self.own_points(stage, bug_tests);
-        earned.max(self.kept.min(stage.points()))
+        let has_reopened = self.was_done && !self.is_done(stage);
+        if has_reopened {
+            earned
+        } else {
+            earned.max(self.kept.min(stage.points()))
+        }
     }
 }
 
