@@ -17,5 +17,7 @@ rustup toolchain install
 # An editor may have added a byte order mark, a carriage return or spaces.
 word() { [ ! -f "$1" ] || LC_ALL=C tr -cd 'A-Za-z0-9_,-' <"$1"; }
 lab=$(word ../lab) stages=$(word ../stages)
+# All submissions share one key, or students could upload the same code until they got lucky.
+[ -f ../seed.key ] || od -An -N32 -tx1 /dev/urandom >../seed.key
 mkdir -p ../nobody
 cargo lab course grade ../nobody "${lab:?the file lab is missing or empty}" ${stages:+--stages "$stages"} --switch-users --out ../none

@@ -14,6 +14,7 @@ use crate::trace::{self, Facts, Trace};
 use node::Node;
 use std::env;
 use std::fs;
+use std::hash::Hasher;
 use std::path::{Path, PathBuf};
 
 /// The limit on a report's message, which may come from the code under test.
@@ -207,7 +208,7 @@ impl Settings {
         if self.key == 0 {
             return i;
         }
-        let drawn = mix(self.key ^ mix(i.wrapping_add(1))) >> 11;
+        let drawn = one_way(self.key, i) >> 11;
         drawn % ((1 << 53) / scenarios) * scenarios + i % scenarios
     }
 
@@ -344,6 +345,15 @@ fn parse_takeover(text: &str) -> Takeover {
     }
 }
 
+/// Hashes `i` with a secret `key`. Students see the seeds that they failed, and `mix` can be
+/// inverted, so two of its outputs would give the key away.
+#[allow(deprecated)] // unlike its replacement, it takes a key and is the same in every release
+fn one_way(key: u64, i: u64) -> u64 {
+    let mut hasher = std::hash::SipHasher::new_with_keys(key, 0);
+    hasher.write(&i.to_le_bytes());
+    hasher.finish()
+}
+
 /// Folds any number of hexadecimal digits into 64 bits. Zero stays zero.
 fn fold_key(text: &str) -> u64 {
     let mut key = 0u64;
@@ -356,4 +366,19 @@ fn fold_key(text: &str) -> u64 {
         }
     }
     key
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Settings;
+
+    #[test]
+    fn a_secret_seed_is_a_keyed_hash() {
+        let settings = Settings {
+            key: 0xdead_beef,
+            ..Settings::default()
+        };
+        // The top 53 bits of SipHash-2-4, from a separate implementation.
+        assert_eq!(settings.nth_seed(7, 1), 3_783_646_583_674_330);
+    }
 }

@@ -215,6 +215,7 @@ fn gradescope_reads_files_that_were_typed_on_windows() {
         class.copy.write(file, &format!("\u{feff}{text} \r\n\r\n"));
     }
     class.copy.write("submission/lib.rs", &class.skeleton());
+    class.copy.write("seed.key", "what setup.sh wrote");
     let script = read("gradescope/run_autograder")
         .replace(". \"$HOME/.cargo/env\"", "mkdir results")
         .replace("export RUSTUP_HOME=", "UNUSED=")
@@ -227,6 +228,8 @@ fn gradescope_reads_files_that_were_typed_on_windows() {
     let result = serde_json::from_str(&class.copy.read("results/results.json")).unwrap();
     formats::check_gradescope(&result);
     assert_eq!(class.result("graded", "student")["max"], 10);
+    let course = class.copy.read("graded/course.json");
+    assert!(course.contains("seed.key"), "{course}");
 }
 
 #[test]
