@@ -128,3 +128,23 @@ fn a_stage_that_breaks_a_rule_earns_nothing_from_hidden_tests() {
         .grade("--no-sandbox --stages 1")
         .has("ann  0 of 12 points");
 }
+
+#[test]
+fn a_clock_in_a_later_stage_costs_no_hidden_points() {
+    let class = Class::new("hidden_later_clock");
+    class.hide_tests();
+    let manifest = "tests/graded/toy/lab.toml";
+    let (tasks, files) = ("tasks = [\"2.1\"]\n", "files = [\"src/lib.rs\"");
+    let with_later = format!("{tasks}{files}, \"src/later.rs\"");
+    class
+        .copy
+        .edit(manifest, &format!("{tasks}{files}"), &with_later);
+    class.copy.write("solutions/toy/src/later.rs", "");
+
+    let clock = "pub fn now() -> std::time::Instant { std::time::Instant::now() }\n";
+    class.hand_in("ann/src/later.rs", clock);
+    class.hand_in("ann/src/lib.rs", &(class.reference() + "pub mod later;\n"));
+    class
+        .grade("--no-sandbox --stages 1")
+        .has("ann  12 of 12 points");
+}

@@ -68,6 +68,29 @@ fn its_own_tests_include_no_part_of_the_reference() {
 
 #[test]
 #[ignore = "needs bubblewrap: the job `sandbox` runs it"]
+fn its_own_tests_read_no_hints_or_names_of_hidden_tests() {
+    let class = Class::new("sandbox_manifest");
+    class.hide_tests();
+    class.hand_in("a/src/lib.rs", &class.reference());
+    let code = r#"#[test]
+fn tell() {
+    let manifest = include_str!("../../../tests/graded/toy/lab.toml");
+    panic!("{}", &manifest[manifest.find("secret").unwrap()..]);
+}
+"#;
+    class.hand_in("a/tests/mine.rs", code);
+    assert_eq!(points(&class), ["32", "32"]);
+    let has_leaked = |results| {
+        class
+            .result(results, "a")
+            .to_string()
+            .contains("secret_sum")
+    };
+    assert_eq!(["out", "out--no-sandbox"].map(has_leaked), [false, true]);
+}
+
+#[test]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
 fn it_includes_nothing_that_was_compiled_from_the_reference() {
     let class = class_with_readme("sandbox_compiled");
     // As in the real workbook.

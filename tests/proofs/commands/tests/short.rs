@@ -2,6 +2,7 @@
 
 use crate::hunt::hand_out;
 use crate::support::Copy;
+use crate::support::class::Class;
 
 const LIB: &str = "labs/toy/src/lib.rs";
 const OWN_TODO: &str = "todo!(\"task 1.2\")";
@@ -567,4 +568,12 @@ obvious."1.2" = "Return `left`."
         seat.wait_for("next      nasty 1");
         seat.wait_for("You haven't done step 1 yet: `cargo lab goto toy 2`");
     }
+}
+
+#[test]
+fn a_stage_that_we_filled_in_earns_nothing_from_hidden_tests() {
+    let class = Class::new("short_hidden");
+    class.hide_tests();
+    class.hand_in("ann/src/lib.rs", &finished("short_hidden_work").read(LIB));
+    class.grade("--no-sandbox").has("ann  0 of 35 points");
 }

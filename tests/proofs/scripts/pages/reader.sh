@@ -80,6 +80,8 @@ lab() { if [ "${1-}" = update ]; then within "$WORKBOOK" runner "$@" ../my-workb
 
 runner() {
   is_absent "$@" && return
+  # The sandbox only wraps a command, which has to be right in itself.
+  [[ $* != "course sandbox "* ]] || shift 2
   # What the reader brings along.
   case " $* " in
   " update "*) [ -d ../my-workbook ] || system "$RUNNER" new ../my-workbook >/dev/null ;;

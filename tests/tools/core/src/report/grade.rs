@@ -27,7 +27,7 @@ pub const ALL_STAGES_VAR: &str = "LAB_TOGETHER";
 
 /// Why we don't grade a stage that has *lent* tasks, which the short course filled in with our
 /// code.
-const LENT_MESSAGE: &str =
+pub const LENT_MESSAGE: &str =
     "the short course filled in some tasks. To remove our code, run `cargo lab short --leave`";
 
 /// How many changed files the text report lists.

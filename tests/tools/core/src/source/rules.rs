@@ -121,6 +121,9 @@ impl<'a> Violations<'a> {
         let owners: Vec<u32> = owners.map(Stage::number).collect();
 
         match owners.first() {
+            // An instructor's hidden tests run as a last stage, but each one counts for a real
+            // stage, and the grader rejects it along with that stage.
+            _ if stage.slug == "hidden" && violation.rule == Rule::RealClock => false,
             None => true,
             Some(_) if self.lab.independent => owners.contains(&stage.number()),
             Some(first) if violation.rule == Rule::RealClock => *first <= stage.number(),

@@ -239,7 +239,7 @@ fn includes_other_code(source: &str) -> bool {
 
     // These tests are linked with the reference, so the compiler can read its compiled library.
     let tokens = rust_text::words(source);
-    tokens.iter().any(|token| token.contains("include_bytes"))
+    tokens.contains(&"include_bytes")
         || tokens.windows(4).any(|window| match window {
             ["include", "!", _, path] | ["[", "path", "=", path] => !is_allowed(path),
             // This form occurs in `cfg_attr`. The extension rules out a named argument of
@@ -339,6 +339,8 @@ mod tests {
         ] {
             assert_eq!(check("lock", line).1, "", "{line}");
         }
+        let ordinary = "fn offsets_include_bytes_of_header() {}";
+        assert_eq!(check("lock", ordinary).1, ordinary);
         let helpers = "#[path = \"../../../tests/graded/lock/support.rs\"] mod support;";
         assert_eq!(check("lock", helpers).0, None);
     }

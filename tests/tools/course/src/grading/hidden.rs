@@ -13,6 +13,7 @@ use crate::results::record::HIDDEN_PREFIX;
 use crate::roster::encoding;
 use lab::error::Error;
 use lab_core::report::Report;
+use lab_core::report::grade::LENT_MESSAGE;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::points::Points;
@@ -189,8 +190,8 @@ impl HiddenTests {
                 result.verdict = Verdict::NotBuilt;
                 result.points = Points::default();
             }
-            // A stage that breaks a rule for the source code fails all of its tests.
-            if first_test.is_some_and(|test| test.untried) {
+            // A stage earns nothing if it breaks a rule, or if the short course filled it in.
+            if first_test.is_some_and(|test| test.untried || test.message == LENT_MESSAGE) {
                 result.verdict = Verdict::Failed;
                 result.points = Points::default();
             }

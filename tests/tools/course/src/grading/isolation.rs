@@ -8,7 +8,6 @@ use lab_core::exec::sandbox::Sandbox;
 use lab_core::workbook::Workbook;
 use std::ffi::OsString;
 use std::path::Path;
-use std::process::Command;
 
 /// Returns the sandbox that `options` ask for. There's no fallback if it doesn't work, because any
 /// other choice would protect less.
@@ -36,7 +35,7 @@ pub fn choose(
 /// Runs `cargo lab` with these `arguments`, and with the lab's code in bubblewrap. Returns its exit
 /// code.
 pub fn command(workbook: &Workbook, arguments: &[OsString]) -> Result<u8, Error> {
-    let mut cargo = Command::new("cargo");
+    let mut cargo = lab::cargo::command();
     cargo.arg("lab").args(arguments);
     Sandbox::with_bubblewrap(&workbook.root)?.apply_to(&mut cargo, &workbook.root)?;
     Ok(launcher::exec_or_report(&mut cargo))

@@ -139,12 +139,14 @@ impl Role {
     }
 }
 
-/// Returns the entries of a lab's `graded` directory, except for those that quote the reference.
+/// Returns the entries of a lab's `graded` directory, except for those that quote the reference,
+/// and for `lab.toml`, which has the hints and the names of the hidden tests.
 fn test_sources(graded: &Path, with_hidden: bool) -> io::Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for entry in fs::read_dir(graded)? {
         let name = entry?.file_name();
-        let is_spoiler = name == "bugs" || LAB_PROOFS.iter().any(|proof| name == *proof);
+        let is_spoiler =
+            name == "bugs" || name == "lab.toml" || LAB_PROOFS.iter().any(|proof| name == *proof);
         if !is_spoiler && (with_hidden || name != "hidden") {
             paths.push(graded.join(name));
         }
