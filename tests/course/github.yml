@@ -1,6 +1,6 @@
 # Grades a class's repositories in parallel parts, then merges the results.
 # Needs two secrets: CLASS_TOKEN, a token that can read the students' repositories, and SEED_KEY, any secret string.
-# For a gradebook, commit a roster with the usernames in a `GitHub` column, and set ROSTER and REPORT below.
+# For a gradebook, commit its export with the usernames in an added `GitHub` column, and set ROSTER and REPORT below.
 name: Grade
 on:
   workflow_dispatch:

@@ -5,7 +5,7 @@ variables:
   LAB: week-1 # an assignment from the course file, or a lab
   STAGES: "" # for a lab: the stages that count, such as "1-3"; empty for all
   ROSTER: "" # such as class.csv
-  REPORT: "" # canvas or moodle
+  REPORT: "" # canvas or moodle; ROSTER must then be that gradebook's export
 
 default:
   # The jobs only need this image for its rustup, which installs the version in rust-toolchain.toml.

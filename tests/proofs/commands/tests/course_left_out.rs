@@ -169,7 +169,9 @@ fn a_submission_with_thousands_of_files_is_read() {
 #[test]
 fn a_row_that_needs_a_look_has_no_grade_in_any_gradebook() {
     let class = Class::new("left_out_numbers");
-    class.copy.write("list", "Name,ID\nann,7\n");
+    class
+        .copy
+        .write("list", "Name,ID,toy (5)\nPoints Possible,,10\nann,7,\n");
     class.hand_in("ann/src/lib.rs", &class.reference());
     let options = "--no-sandbox --stages 1 --roster list --report canvas --report moodle --report gradescope --report classroom50";
     class.grade(options).ends_with(0).has("10 of 10 points");

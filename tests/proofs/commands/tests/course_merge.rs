@@ -54,9 +54,8 @@ fn results_of_the_previous_release_are_merged() {
         class.copy.read("results/course.csv"),
         "\u{feff}student,status,points,max,stage 1,stage 2,tries,counted,note\r\n\"ann\",graded,27,30,10,17,1,\"ann\",\"\"\r\n"
     );
-    class
-        .copy
-        .write("roster", "Name,Username\nAnn Lee,ann\nBo Kim,bo\n");
+    let roster = "Name,Username,toy (5)\nPoints Possible,,30\nAnn Lee,ann,\nBo Kim,bo,\n";
+    class.copy.write("roster", roster);
     class
         .grade("--no-sandbox --roster roster --out old --report canvas")
         .ends_with(0);

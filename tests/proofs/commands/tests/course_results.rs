@@ -7,7 +7,8 @@ use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::{Duration, UNIX_EPOCH};
 
-const ROSTER: &str = "Student,ID,Section,Group\nAnn,1,A,\nBo,2,A,\nCy,3,A,Owls\nDi,4,A,Owls\nEd,5,A,\nMia,6,A,\nMia,7,A,\n";
+const ROSTER: &str = "Student,ID,Section,Group,toy (5)\nPoints Possible,,,,30\n\
+    Ann,1,A,,\nBo,2,A,,\nCy,3,A,Owls,\nDi,4,A,Owls,\nEd,5,A,,\nMia,6,A,,\nMia,7,A,,\n";
 
 fn class(name: &str) -> Class {
     let class = Class::new(name);
@@ -16,13 +17,13 @@ fn class(name: &str) -> Class {
 }
 
 /// Grades a download with only these files. In place of the compiler, the result for `…_12.pdf` then gets 12 points.
-fn arrive(class: &Class, files: &[&str], options: &str) -> Said {
+fn grade_download(class: &Class, files: &[&str], options: &str) -> Said {
     fs::remove_dir_all(class.copy.path("in")).unwrap();
     fs::create_dir(class.copy.path("in")).unwrap();
     for file in files {
         class.hand_in(file, &class.skeleton());
     }
-    let said = class.grade(&format!("--no-sandbox --report canvas {options}"));
+    let said = class.grade(&format!("--no-sandbox {options}"));
     for student in fs::read_dir(class.copy.path("results/students")).unwrap() {
         let path = student.unwrap().path().join("result.json");
         let mut result: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
@@ -34,6 +35,25 @@ fn arrive(class: &Class, files: &[&str], options: &str) -> Said {
         }
     }
     said
+}
+
+/// Grades a download, and asks for Canvas's file.
+fn arrive(class: &Class, files: &[&str], options: &str) -> Said {
+    grade_download(class, files, &format!("--report canvas {options}"))
+}
+
+/// The points in `course.csv` as `id=points`, by id, for a class whose only IDs are Canvas's.
+fn points_in_table(class: &Class) -> String {
+    let text = class.copy.read("results/course.csv");
+    let rows = text
+        .lines()
+        .skip(1)
+        .map(|line| Vec::from_iter(line.split(',')))
+        .filter(|cells| cells[1] != "needs a look");
+    let id = |cells: &[&str]| cells[cells.len() - 1].replace('"', "");
+    let mut points = Vec::from_iter(rows.map(|cells| format!("{}={}", id(&cells), cells[2])));
+    points.sort();
+    points.join(" ")
 }
 
 /// The grades for a Canvas that hasn't imported any yet, as `id=points`, by id.
@@ -70,9 +90,13 @@ fn the_order_in_which_hand_ins_arrive_changes_no_grade() {
         "mia_7_14_17.pdf",
     ];
     for seed in 0..12_usize {
-        let (options, wanted) = match seed % 2 {
-            0 => ("--roster roster", "1=11 3=13 4=13 5=0 6=16 7=17"),
-            _ => ("", "1=11 3=13 6=16 7=17"),
+        let (options, read, wanted): (_, fn(&Class) -> String, _) = match seed % 2 {
+            0 => (
+                "--roster roster --report canvas",
+                grades,
+                "1=11 3=13 4=13 5=0 6=16 7=17",
+            ),
+            _ => ("", points_in_table, "1=11 3=13 6=16 7=17"),
         };
         files.sort_by_key(|file| {
             let mut hasher = DefaultHasher::new();
@@ -80,9 +104,9 @@ fn the_order_in_which_hand_ins_arrive_changes_no_grade() {
             hasher.finish()
         });
         for download in files.chunks(1 + seed % 5).chain([&[][..]]) {
-            arrive(&class, download, options);
+            grade_download(&class, download, options);
         }
-        assert_eq!(grades(&class), wanted, "seed {seed}: {files:?}");
+        assert_eq!(read(&class), wanted, "seed {seed}: {files:?}");
         fs::remove_dir_all(class.copy.path("results")).unwrap();
     }
 }
@@ -154,7 +178,7 @@ fn a_lost_result_does_not_become_zero() {
 #[test]
 fn results_hold_at_another_path_and_after_an_edit_of_another_lab() {
     let (class, other) = (class("results_here"), class("results_there"));
-    arrive(&class, &["ann_1_20_11.pdf"], "");
+    arrive(&class, &["ann_1_20_11.pdf"], "--roster roster");
     fs::rename(class.copy.path("results"), other.copy.path("results")).unwrap();
     other.copy.write("tests/graded/nasty/s1_tricks.rs", "");
     other.copy.write("solutions/nasty/src/more.rs", "");
@@ -162,8 +186,8 @@ fn results_hold_at_another_path_and_after_an_edit_of_another_lab() {
     other
         .copy
         .edit("tests/graded/toy/s1_sum.rs", "== 4", "== 2 + 2");
-    arrive(&other, &[], "").has("graded with earlier tests or options: ann");
-    assert_eq!(grades(&other), "1=11");
+    arrive(&other, &[], "").has("graded with earlier tests or options: Ann");
+    assert_eq!(grades(&other), "1=11 2=0 3=0 4=0 5=0 6=0 7=0");
 }
 
 /// Writes `roster` as if it was exported on this day after January 1, 1970.
@@ -310,19 +334,58 @@ fn moodle_gets_dates_that_it_can_read_and_zeros_that_it_stores() {
 #[test]
 fn one_file_never_has_points_from_two_sets_of_tests() {
     let class = class("results_two_tests");
-    arrive(&class, &["ann_1_20_11.pdf"], "");
+    export_from_canvas(&class, 1, ["", "", ""]);
+    arrive(&class, &["ann_1_20_11.pdf"], "--roster roster");
     class
         .copy
         .edit("tests/graded/toy/s1_sum.rs", "== 4", "== 2 + 2");
     arrive(&class, &["bo_2_21_12.pdf"], "");
     arrive(&class, &[], "")
         .ends_with(1)
-        .has("without ann (graded with earlier tests");
-    assert_eq!(grades(&class), "2=12");
+        .has("without Ann (graded with earlier tests");
+    assert_eq!(grades(&class), "2=12 3=0");
 
     arrive(&class, &["ann_1_20_11.pdf"], "");
     arrive(&class, &[], "").ends_with(0);
-    assert_eq!(grades(&class), "1=11 2=12");
+    assert_eq!(grades(&class), "1=11 2=12 3=0");
+}
+
+#[test]
+fn no_gradebook_file_is_written_until_a_run_has_seen_an_export() {
+    let advice = "Pass that export to `course grade` as --roster";
+    for roster in ["", "--roster list", "--roster excuses"] {
+        let class = class("results_no_export");
+        class.copy.write("list", "Name,ID\nAnn,1\n");
+        class.copy.write("excuses", "Name,ID,Quiz\nAnn,1,EX\n");
+        let said = grade_download(&class, &["ann_1_20_lib.rs"], roster);
+        assert!(!said.ends_with(0).out.contains("exported"), "{}", said.out);
+
+        for kind in ["canvas", "moodle"] {
+            let refusal = format!("{kind}.csv wasn't written: only the gradebook's export");
+            let graded = class.grade(&format!("--no-sandbox --report {kind}"));
+            graded.has("note: the points can't be exported yet");
+            let merge = format!("course merge results --out all --report {kind}");
+            for (said, dir) in [(graded, "results"), (class.copy.lab(&merge), "all")] {
+                said.ends_with(1).has(&refusal).has(advice);
+                assert!(!class.copy.path(&format!("{dir}/{kind}.csv")).exists());
+                assert_eq!(class.table(dir)[0].1, "nothing handed in");
+                assert!(
+                    class
+                        .copy
+                        .path(&format!("{dir}/canvas-feedback.zip"))
+                        .exists()
+                );
+            }
+        }
+
+        export_from_canvas(&class, 1, ["7.00", "", ""]);
+        for roster in ["--roster roster", "--roster list"] {
+            arrive(&class, &[], roster)
+                .ends_with(0)
+                .has("(keeps 7.00, ");
+            assert_eq!(grades(&class), "2=0 3=0");
+        }
+    }
 }
 
 #[test]
@@ -425,18 +488,18 @@ fn results_without_a_stored_roster_keep_its_ids_through_all_later_runs() {
     class
         .copy
         .write("roster", "Student,ID,SIS User ID,Section\nAnn,1,S1,A\n");
-    arrive(&class, &[], "--roster roster");
+    grade_download(&class, &[], "--roster roster");
     // Release 0.2.0 did not write this field.
     class
         .copy
         .edit("results/course.json", r#""roster":"#, r#""unknown":"#);
     for file in ["ann_1_10_lib.rs", "ann_1_11_lib.rs"] {
-        arrive(&class, &[file], "").ends_with(0);
+        grade_download(&class, &[file], "").ends_with(0);
+        let table = class.copy.read("results/course.csv");
+        let rows = Vec::from_iter(table.lines().skip(1));
         assert!(
-            class
-                .copy
-                .read("results/canvas-all.csv")
-                .ends_with("Ann,1,S1,,A,0\n")
+            matches!(rows[..], [row] if row.starts_with(r#""Ann",nothing handed in,0,"#) && row.ends_with(r#","S1","1""#)),
+            "{table}"
         );
     }
 }
@@ -511,8 +574,9 @@ fn points_are_scaled_to_the_gradebooks_maximum_only_when_asked() {
         "ID,Name,Note,Max,T (a),T (b)\nTeilnehmer/in7,Ann,,1000,-,-\n",
     ] {
         let class = class("results_scale");
+        class.copy.write("list", "Name,ID\nAnn,1\n");
         class
-            .grade("--roster roster --scale")
+            .grade("--roster list --scale")
             .has("can't find the maximum");
         class.copy.write("export", roster);
         let dry = class.grade("--roster export --dry-run");
@@ -577,8 +641,8 @@ fn a_late_hand_in_is_graded_as_the_class_was() {
             .ends_with(2)
             .has("a different seed key");
     }
-    arrive(&class, &[], "").ends_with(0);
-    assert_eq!(grades(&class), "1=11 2=12");
+    grade_download(&class, &[], "").ends_with(0);
+    assert_eq!(points_in_table(&class), "1=11 2=12");
     // Release 0.3.1 did not store the key's file.
     let stored = class.copy.read("results/course.json");
     let stored = stored.replace("seed_key_file", "unknown");

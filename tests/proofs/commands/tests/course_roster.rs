@@ -55,8 +55,12 @@ fn moodle_gets_a_grading_worksheet() {
 fn a_gradebook_names_the_students_whom_it_lacks() {
     let class = Class::new("roster_none");
     class.hand_in("ann/src/lib.rs", &class.skeleton());
+    let export = "Student,ID,Section,toy (5)\nPoints Possible,,,30\nBo,2,A,\n";
+    class.copy.write("export", export);
+    class.grade("--no-sandbox --roster export");
+    class.copy.write("list", "Name\nann\nBo\n");
     class
-        .grade("--no-sandbox --report canvas")
+        .grade("--no-sandbox --roster list --report canvas")
         .ends_with(1)
         .has("canvas.csv leaves out the students whose ID is unknown: ann");
 }
@@ -161,8 +165,7 @@ fn a_groups_hand_in_counts_for_its_members_and_for_no_other_student() {
 fn the_id_of_a_moodle_group_is_no_participant() {
     let class = Class::new("roster_group_id");
     class.hand_in("Team A_12_assignsubmission_file/lib.rs", &class.skeleton());
-    class.grade("--no-sandbox --report moodle").ends_with(1);
-    assert!(!class.copy.read("results/moodle.csv").contains("12"));
+    class.grade("--no-sandbox").ends_with(0);
     std::fs::create_dir(class.copy.path("late")).unwrap();
     class.copy.write(
         "roster",
@@ -171,7 +174,8 @@ fn the_id_of_a_moodle_group_is_no_participant() {
     class
         .copy
         .lab("course grade late toy --no-sandbox --roster roster --report moodle")
-        .ends_with(1);
+        .ends_with(1)
+        .has("whose ID is unknown: Team A");
     let rows = without_dates(&class, "moodle.csv");
     assert!(rows.ends_with(")\nParticipant 13,Bo Kim,,,,0.000001\n"));
 }
@@ -275,7 +279,7 @@ fn a_github_name_is_remembered_and_is_no_login() {
     class.hand_in("Wizz-87/lib.rs", &class.skeleton());
     for (roster, file) in [
         (
-            "Username (GitHub),Login\n@wizz-87,ann",
+            "Username (GitHub),Login,toy (5)\nPoints Possible,,30\n@wizz-87,ann,",
             "results/canvas.csv",
         ),
         ("Login\nann", "results/canvas-all.csv"),

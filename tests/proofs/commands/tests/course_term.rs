@@ -42,11 +42,13 @@ fn a_handout_has_all_weeks_so_far_and_can_be_handed_in_whole() {
     assert!(!list.out.contains("not assigned"));
     fs::create_dir(copy.path("in")).unwrap();
     fs::rename(&student.root, copy.path("in/ann_1_10_workbook")).unwrap();
-    copy.lab("course grade in Week3 --no-sandbox --report canvas")
+    let roster = "Student,ID,Section,Lab 3 (5),Sums (6)\nPoints Possible,,,20,20\nAnn,1,A,,\n";
+    copy.write("roster", roster);
+    copy.lab("course grade in Week3 --no-sandbox --roster roster --report canvas")
         .ends_with(0);
     assert!(
         copy.read("results-week-3/canvas.csv")
-            .ends_with(",Lab 3\nPoints Possible,,,,,20\nann,1,,,,0\n")
+            .ends_with(",Lab 3\nPoints Possible,,,,,20\nAnn,1,,,A,0\n")
     );
     let again = "course grade in week-3 --no-sandbox --report canvas";
     copy.lab(&format!("{again} --assignment Sums"));

@@ -116,7 +116,7 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
         .iter()
         .map(|stage| stage.max)
         .sum();
-    if let Some(note) = gradebook::compare_maxima(&course, max_points)? {
+    if let Some(note) = gradebook::compare_maxima(&course, max_points, &options.output)? {
         style::put(&format!("note: {note}\n"));
     }
 

@@ -1,6 +1,6 @@
 //! Exports a class's points as CSV files for the gradebooks of Canvas and Moodle.
 //!
-//! If the roster is an export of the same gradebook, it tells us the assignment's maximum, who is
+//! We need the gradebook's export as a roster, because it tells us the assignment's maximum, who is
 //! excused, and which grades an import would overwrite. Canvas treats an empty cell as a change
 //! (see its `lib/gradebook_importer.rb`), so we omit the whole row of a student whose grade must
 //! stay as it is. [`exports`](super::exports) decides whose that is.
@@ -10,6 +10,7 @@ use super::exports::{Action, Entry, Histories};
 use super::feedback::score;
 use super::record::{Record, Status};
 use super::table::escape_formulas;
+use crate::options::{Output, ReportKind};
 use crate::roster::{self, Roster};
 use crate::submissions::Identity;
 use crate::text::{folded, listed};
@@ -24,6 +25,9 @@ const PRECISION: f64 = 0.01;
 /// Moodle 5.2 skips a grade of exactly 0 (see its `mod/assign/feedback/offline/locallib.php`). It
 /// stores five decimals, so this number becomes 0 after that check.
 const MOODLE_ZERO: &str = "0.000001";
+
+const NO_EXPORT: &str = "only the gradebook's export shows its maximum and the grades that were \
+                         entered by hand. Pass that export to `course grade` as --roster";
 
 /// A file to import, and what the instructor should know about it.
 #[derive(Default)]
@@ -42,6 +46,7 @@ pub struct Gradebook {
 /// The results that can go into one gradebook file.
 pub struct Grades<'a> {
     records: &'a [Record],
+    roster: &'a Roster,
     /// The students whose points come from other tests than their classmates'.
     pub outdated: BTreeSet<&'a String>,
     /// The assignment's maximum, before scaling. It's `None` for an empty class.
@@ -51,8 +56,10 @@ pub struct Grades<'a> {
 }
 
 impl<'a> Grades<'a> {
-    /// Fails with a message for the instructor if the gradebook would misread the points.
-    pub fn new(course: &Course, records: &'a [Record]) -> Result<Grades<'a>, String> {
+    /// Fails with a message for the instructor if the gradebook might misread the points.
+    pub fn new(course: &'a Course, records: &'a [Record]) -> Result<Grades<'a>, String> {
+        let roster = course.roster.as_ref().ok_or(NO_EXPORT)?;
+
         let mut graded: Vec<&Record> = records
             .iter()
             .filter(|record| record.has_work() && !record.needs_a_look())
@@ -76,6 +83,7 @@ impl<'a> Grades<'a> {
 
         Ok(Grades {
             records,
+            roster,
             outdated,
             max: maxima.last().copied(),
             target,
@@ -91,9 +99,6 @@ struct Column<'a> {
     /// The column's keys in [`Identity::grades`]. There can be several, because Canvas allows two
     /// assignments with the same title.
     keys: Vec<&'a String>,
-    /// Whether the roster only has other assignments. One of them may be this one under a different
-    /// title.
-    is_missing: bool,
 }
 
 impl<'a> Column<'a> {
@@ -101,16 +106,12 @@ impl<'a> Column<'a> {
     /// there's no exact match, it also matches `lab-1 (551)`.
     fn find(course: &'a Course, title: &'a str) -> Column<'a> {
         let assignments = course.roster.iter().flat_map(|roster| &roster.assignments);
-        let grades = || {
-            course
-                .identities
-                .values()
-                .flat_map(|identity| &identity.grades)
-        };
-        let has_assignments = assignments.clone().next().is_some()
-            || grades().any(|(_, cell)| roster::is_excuse(cell));
+        let graded = course
+            .identities
+            .values()
+            .flat_map(|identity| identity.grades.keys());
         let all_keys: BTreeSet<&String> = assignments
-            .chain(grades().map(|(key, _)| key))
+            .chain(graded)
             .chain(course.roster.iter().flat_map(|roster| roster.maxima.keys()))
             .collect();
 
@@ -130,7 +131,6 @@ impl<'a> Column<'a> {
                 [only] if !has_exact => bare(only),
                 _ => title,
             },
-            is_missing: keys.is_empty() && has_assignments,
             keys,
         }
     }
@@ -165,14 +165,20 @@ pub fn maximum(course: &Course) -> Option<f64> {
     }
 }
 
-/// Compares our maximum with the gradebook's, and returns the one to scale to, if any. Fails with a
-/// message for the instructor if the points wouldn't mean the same in the gradebook.
-fn find_target(course: &Course, max: Points) -> Result<Option<f64>, String> {
-    let title = course.column_title();
-    let is_export = course
+/// Returns the roster if it's a gradebook's export, or a plain list that has the maxima of one.
+fn export(course: &Course) -> Option<&Roster> {
+    course
         .roster
         .as_ref()
-        .is_some_and(|roster| roster.is_export() || !roster.maxima.is_empty());
+        .filter(|roster| roster.is_export() || !roster.maxima.is_empty())
+}
+
+/// Compares our maximum with the gradebook's, and returns the one to scale to, if any. Fails with a
+/// message for the instructor if the points may not mean the same in the gradebook.
+fn find_target(course: &Course, max: Points) -> Result<Option<f64>, String> {
+    let roster = export(course).ok_or(NO_EXPORT)?;
+    let title = course.column_title();
+    let lacks_title = !roster.assignments.is_empty() && Column::find(course, title).keys.is_empty();
     let cell = maximum_cell(course).map_or("", String::as_str);
     let is_ours = |theirs: &f64| (theirs - score(max)).abs() < PRECISION / 2.0;
 
@@ -191,22 +197,28 @@ fn find_target(course: &Course, max: Points) -> Result<Option<f64>, String> {
         _ if !cell.is_empty() => Err(format!(
             "the roster doesn't give a single maximum for `{title}`: {cell:?} isn't a number"
         )),
-        _ if Column::find(course, title).is_missing => Err(format!(
+        _ if lacks_title => Err(format!(
             "the roster has no assignment `{title}`, so its maximum and who is excused are \
              unknown. Pass its title in Canvas with --assignment, or create it there and export \
              the roster again"
         )),
-        _ if is_export || course.is_scaled => Err(format!(
+        _ => Err(format!(
             "the roster doesn't give a single maximum for `{title}`. Pass the gradebook's complete \
              export as --roster"
         )),
-        _ => Ok(None),
     }
 }
 
 /// Returns a note for the start of a run if the points will be scaled, or can't be exported. Fails
 /// if `--scale` has nothing to scale to.
-pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Error> {
+pub fn compare_maxima(
+    course: &Course,
+    max: Points,
+    output: &Output,
+) -> Result<Option<String>, Error> {
+    let is_requested = |kind| matches!(kind, &ReportKind::Canvas | &ReportKind::Moodle);
+    let has_gradebook = output.reports.iter().any(is_requested) || export(course).is_some();
+
     match find_target(course, max) {
         Ok(target) => Ok(target.map(|theirs| {
             format!("the assignment's {max} points are scaled to the gradebook's {theirs}")
@@ -214,7 +226,9 @@ pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Er
         Err(reason) if course.is_scaled => Err(Error::Usage(format!(
             "--scale can't find the maximum: {reason}"
         ))),
-        Err(reason) => Ok(Some(format!("the points can't be exported yet: {reason}"))),
+        Err(reason) => {
+            Ok(has_gradebook.then(|| format!("the points can't be exported yet: {reason}")))
+        }
     }
 }
 
@@ -306,16 +320,12 @@ pub fn canvas(course: &Course, grades: &Grades, histories: &mut Histories) -> Gr
 /// worksheet needs the columns `Identifier`, `Grade` and `Last modified (grade)`. The gradebook's
 /// import lets the instructor choose which column identifies the students.
 pub fn moodle(course: &Course, grades: &Grades, histories: &mut Histories) -> Gradebook {
-    let labels = course
-        .roster
-        .as_ref()
-        .map(Roster::moodle_labels)
-        .unwrap_or_default();
+    let labels = grades.roster.moodle_labels();
     let column = Column::find(course, &labels.grade);
 
     // A download has either groups or students, and Moodle would mistake a group's ID for some
     // student's.
-    let unchecked = unchecked_participants(course);
+    let unchecked = unchecked_participants(course, grades.roster);
     let has_groups = unchecked.iter().any(|name| may_be_group(name));
 
     let header = [vec![
@@ -374,17 +384,13 @@ pub fn moodle(course: &Course, grades: &Grades, histories: &mut Histories) -> Gr
     book
 }
 
-/// Returns the names that have a number from Moodle's download, but that no roster confirms as
-/// students.
-fn unchecked_participants(course: &Course) -> BTreeSet<&String> {
-    // Results of release 0.2.0 were checked against their roster, but don't store it.
-    if course.roster.is_none() && course.has_roster() {
-        return BTreeSet::new();
-    }
-
-    let students = course.roster.iter().flat_map(|roster| &roster.students);
+/// Returns the names that have a number from Moodle's download, but that `roster` doesn't confirm
+/// as students.
+fn unchecked_participants<'a>(course: &'a Course, roster: &Roster) -> BTreeSet<&'a String> {
     // With blind marking, the roster has only numbers.
-    let known: BTreeSet<&String> = students
+    let known: BTreeSet<&String> = roster
+        .students
+        .iter()
         .map(|identity| {
             if identity.name.is_empty() {
                 &identity.moodle_id
@@ -460,11 +466,10 @@ fn build(
         }
 
         let grade = scaled(record.points, record.max, grades.target);
-        let roster = course.roster.as_ref();
         let entry = Entry {
             cell: column.entry(identity),
             graded_at: &identity.graded_at,
-            saved_at: roster.and_then(|roster| roster.saved_at(identity)),
+            saved_at: grades.roster.saved_at(identity),
         };
         let mut history = histories.get(student).cloned().unwrap_or_default();
         let action = history.export(grade, &entry);

@@ -130,16 +130,16 @@ impl Course {
                     continue;
                 }
             };
-            let mut histories = self.exports.remove(name).unwrap_or_default();
+            let mut histories = self.exports.get(name).cloned().unwrap_or_default();
             let book = match kind {
                 ReportKind::Canvas => gradebook::canvas(self, &grades, &mut histories),
                 _ => gradebook::moodle(self, &grades, &mut histories),
             };
+            is_complete &= book.without_id.is_empty() && grades.outdated.is_empty();
             self.exports.insert(name.into(), histories);
             self.write(&output.dir)?;
 
             write_gradebook(&book, &path, &path_of_all)?;
-            is_complete &= book.without_id.is_empty() && grades.outdated.is_empty();
             if !book.without_id.is_empty() {
                 let names = style::visible(&listed(&book.without_id));
                 style::put(&format!(
