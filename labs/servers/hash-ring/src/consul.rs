@@ -7,8 +7,8 @@
 //!
 //! It's simpler than Consul in a few ways:
 //!
-//! - One in-memory server is both the agent and the registry, so a request to the agent takes
-//!   effect immediately, and a restart loses everything.
+//! - One server is both the agent and the registry, so a request to the agent takes effect
+//!   immediately. After a restart, instances and checks have to register again.
 //! - Checks have a TTL. The server never calls an instance itself.
 //! - Writing the same value again, or a new output for a check that's still passing, doesn't
 //!   advance an index or wake a query. In Consul, it advances the index.
@@ -20,6 +20,7 @@
 //! | `filter.rs` | the `filter` parameter |
 //! | `encode.rs` | turning a [`Reply`] into a status, JSON and an index |
 //! | `kv.rs` | [`Kv`], the key-value store |
+//! | `journal.rs` | saving keys and sessions, and recovering them |
 //! | `node.rs` | [`ConsulNode`] |
 //! | `services.rs`, `checks.rs`, `sessions.rs`, `keys.rs` | the node's request handlers |
 //! | `offers.rs` | the list of services |
@@ -35,6 +36,7 @@ mod duration;
 mod encode;
 mod fields;
 mod filter;
+mod journal;
 mod keys;
 mod kv;
 mod node;
@@ -53,6 +55,7 @@ pub use duration::parse as parse_duration;
 pub use encode::{DATACENTER, Encoded, Identity, encode};
 pub use fields::Fields;
 pub use filter::Filter;
+pub use journal::JOURNAL_FILE;
 pub use kv::{Kv, KvEntry, KvLimits, KvRange, Put};
 pub use node::{ConsulConfig, ConsulNode, ConsulView, Timer};
 pub use refused::Refused;

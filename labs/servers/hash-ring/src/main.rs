@@ -9,20 +9,23 @@ mod net;
 mod patient;
 
 use net::{NetConfig, run};
-use node::shell::{BadOptions, Options, Stop, listen, program};
+use node::shell::{BadOptions, Options, Stop, Storage, listen, program};
 use std::error::Error;
 use std::process::ExitCode;
 
 const USAGE: &str = "\
 A service registry with Consul's HTTP interface: instances with TTL checks, maintenance,
-blocking queries, sessions, keys and values. It keeps all data in memory. If a request needs a part
-of Consul that isn't supported here, the error says which.
+blocking queries, sessions, keys and values. If a request needs a part of Consul that isn't
+supported here, the error says which.
 
-usage: ring-server [--listen HOST:PORT] [--node NAME]
+usage: ring-server [--listen HOST:PORT] [--node NAME] [--data DIR | --in-memory]
 
   --listen HOST:PORT  address to listen on (default 127.0.0.1:8500). There is no access control:
                       every program that can reach this address can change the registry
   --node NAME         name of this agent in responses (default ring-server)
+  --data DIR          keep keys, sessions and locks in DIR, so that they survive a crash (default
+                      .lab/servers/PROGRAM-PORT). Instances have to register again after a restart
+  --in-memory         don't store anything: a restart forgets the locks, and reuses indexes
 
 Each waiting client needs an open file. For thousands of clients, raise the limit (`ulimit -n`).";
 
@@ -30,23 +33,34 @@ fn main() -> ExitCode {
     program("ring-server", USAGE, parse_options, serve)
 }
 
-/// Returns the address to listen on and the server's configuration.
-fn parse_options(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
+/// Returns the address to listen on, where to keep the data, and the rest of the configuration.
+fn parse_options(options: &mut Options) -> Result<(String, Storage, NetConfig), BadOptions> {
     let mut address = "127.0.0.1:8500".to_string();
+    let mut storage = Storage::Default;
     let mut config = NetConfig::default();
     while let Some(option) = options.next()? {
         match option.as_str() {
             "--listen" => address = options.text()?,
             "--node" => config.consul.identity.node = options.text()?,
+            "--data" => storage.choose(Storage::Directory(options.value()?.into()))?,
+            "--in-memory" => storage.choose(Storage::Memory)?,
             _ => return Err(options.unknown()),
         }
     }
-    Ok((address, config))
+    Ok((address, storage, config))
 }
 
-async fn serve((address, config): (String, NetConfig), stop: Stop) -> Result<(), Box<dyn Error>> {
+async fn serve(
+    (address, storage, mut config): (String, Storage, NetConfig),
+    stop: Stop,
+) -> Result<(), Box<dyn Error>> {
     let listener = listen(&address).await?;
+    config.data = storage.prepare(env!("CARGO_BIN_NAME"), &address)?;
+    let storage = match &config.data {
+        Some(dir) => format!("keys and sessions are on disk in {}", dir.display()),
+        None => "in memory".into(),
+    };
     let address = listener.local_addr()?;
-    println!("ring-server: listening on {address}, in memory");
+    println!("ring-server: listening on {address}, {storage}");
     Ok(run(listener, config, stop).await?)
 }

@@ -19,7 +19,7 @@ mod exchange;
 mod shared;
 mod unread;
 
-use crate::consul::{ConsulConfig, ConsulNode};
+use crate::consul::{ConsulConfig, ConsulNode, JOURNAL_FILE};
 use crate::patient::WriteTimeout;
 use exchange::Handler;
 use hyper::server::conn::http1;
@@ -29,6 +29,7 @@ use node::Addr;
 use node::shell::{Shell, ShellConfig, ShellError, serve_clients};
 use shared::SharedResponses;
 use std::convert::Infallible;
+use std::path::PathBuf;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -43,6 +44,8 @@ use unread::UnreadLimit;
 /// The configuration of the server.
 #[derive(Clone, Debug)]
 pub struct NetConfig {
+    /// The data directory. With `None`, a restart loses everything.
+    pub data: Option<PathBuf>,
     /// The maximum number of open connections. Any more are rejected.
     pub max_clients: usize,
     /// How long a new or idle connection has to send a request's head.
@@ -56,13 +59,14 @@ pub struct NetConfig {
     /// The limit on large request bodies that are still arriving, in bytes across all connections.
     /// It has to fit the largest allowed body.
     pub max_incoming: usize,
-    /// The registry's configuration.
+    /// The registry's configuration. Its `snapshot_every` is overwritten to match `data`.
     pub consul: ConsulConfig,
 }
 
 impl Default for NetConfig {
     fn default() -> Self {
         NetConfig {
+            data: None,
             // This is above the limit on blocking queries. Otherwise they could take every
             // connection, and nobody could make the change that they're waiting for.
             max_clients: 16_100,
@@ -102,9 +106,16 @@ async fn serve(
     if let Ok(address) = listener.local_addr() {
         config.consul.identity.listen = address.to_string();
     }
+    config.consul.catalog.snapshot_every = config.data.is_some().then_some(Duration::from_secs(60));
+    let mut shell_config = ShellConfig::new(Addr(0));
+    shell_config.data = config.data.clone();
     let consul_config = Arc::new(config.consul.clone());
-    let shell: Shell<ConsulNode> =
-        Shell::boot(ShellConfig::new(Addr(0)), Arc::clone(&consul_config))?;
+    let shell: Shell<ConsulNode> = Shell::boot_with_files(
+        shell_config,
+        Arc::clone(&consul_config),
+        [],
+        &[JOURNAL_FILE],
+    )?;
     let (stop, stopping) = watch::channel(false);
     let handler = Rc::new(Handler {
         shell: shell.clone(),

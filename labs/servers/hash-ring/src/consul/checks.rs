@@ -130,8 +130,12 @@ impl Turn<'_, '_> {
             list.remove(&spec.id);
         }
 
-        let status = old.as_ref().map_or(spec.status, |old| old.status);
+        // After a restart, only the catalog knows a check that a session depends on. Starting that
+        // check over as critical would end the session.
         let member = member(&spec.id);
+        let known = self.node.catalog.entry(&member).map(|entry| entry.status());
+        let old_status = old.as_ref().map(|old| old.status).or(known);
+        let status = old_status.unwrap_or(spec.status);
         self.call_catalog(hash_ring::Request::Register {
             instance: Instance {
                 id: member.clone(),
@@ -145,11 +149,16 @@ impl Turn<'_, '_> {
             check: Some(catalog_check_spec(spec, instance_id, status)),
             by: By::Program,
         });
-        if old.is_some() {
+        if old_status.is_some() {
             self.call_catalog(hash_ring::Request::Update {
                 id: member.clone(),
                 report: to_report(status),
             });
+        }
+
+        if old.as_ref().is_some_and(|old| old.spec.kind != spec.kind) {
+            // A session that depends on this check has to get the new TTL after a restart.
+            self.save_catalog_sessions();
         }
 
         // The check may have belonged to another instance before, or to the node.

@@ -74,6 +74,7 @@ impl Turn<'_, '_> {
                 let keys = self.node.kv.delete_under(index, key);
                 if !keys.is_empty() {
                     self.count_change();
+                    self.save(&keys, &[]);
                 }
                 for key in &keys {
                     self.wake_key(key);
@@ -107,11 +108,12 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// If the write at `index` really changed `key`, uses up that index and wakes the key's
-    /// queries.
+    /// If the write at `index` really changed `key`, uses up that index, saves the key and wakes
+    /// its queries.
     fn wake_if_changed(&mut self, key: &str, index: u64) {
         if self.node.kv.changed(&KvRange::Key(key.into())) == index {
             self.count_change();
+            self.save(&[key.into()], &[]);
             self.wake_key(key);
         }
     }

@@ -7,6 +7,7 @@
 use super::refused::Refused;
 use super::request::{Behavior, KvWhen};
 use node::LocalTime;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,11 +15,12 @@ use std::time::Duration;
 const MAX_TOMBSTONES: usize = 16_384;
 
 /// A key with its value and metadata.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct KvEntry {
     /// The key's full name.
     pub key: String,
     /// Its value.
+    #[serde(serialize_with = "write_value", deserialize_with = "read_value")]
     pub value: Arc<[u8]>,
     /// An arbitrary number that the client stores with the value.
     pub flags: u64,
@@ -30,6 +32,14 @@ pub struct KvEntry {
     pub created: u64,
     /// The index at which it last changed.
     pub modified: u64,
+}
+
+fn write_value<S: Serializer>(value: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_bytes(value)
+}
+
+fn read_value<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Arc<[u8]>, D::Error> {
+    <&[u8]>::deserialize(deserializer).map(Arc::from)
 }
 
 /// The keys that a read covers.
@@ -146,6 +156,40 @@ impl Kv {
     pub fn delayed(&mut self, now: LocalTime, key: &str) -> bool {
         self.lock_delays.retain(|_, until| *until > now);
         self.lock_delays.contains_key(key)
+    }
+
+    /// Returns what's left of the lock-delay of `key`, which is zero if it has none.
+    pub fn delay_left(&self, now: LocalTime, key: &str) -> Duration {
+        let until = self.lock_delays.get(key);
+        until.map_or(Duration::ZERO, |until| until.since(now))
+    }
+
+    /// Iterates over the keys that have an entry or a lock-delay. One with both comes up twice.
+    pub fn saved_keys(&self) -> impl Iterator<Item = &String> {
+        self.entries.keys().chain(self.lock_delays.keys())
+    }
+
+    /// Sets `key` to a saved state. Call [`Kv::forget_deletions`] afterward.
+    pub fn restore(&mut self, key: String, entry: Option<KvEntry>, delay_end: Option<LocalTime>) {
+        if let Some(old) = self.entries.remove(&key) {
+            self.untrack_holder(&old);
+            self.bytes -= size(&old);
+        }
+        if let Some(entry) = entry {
+            self.track_holder(&entry);
+            self.bytes += size(&entry);
+            self.entries.insert(key.clone(), entry);
+        }
+        match delay_end {
+            Some(until) => self.lock_delays.insert(key, until),
+            None => self.lock_delays.remove(&key),
+        };
+    }
+
+    /// Assumes that any missing key was deleted at `index`, because tombstones aren't saved.
+    pub fn forget_deletions(&mut self, index: u64) {
+        self.floor = index;
+        self.last_index = index;
     }
 
     /// Writes a key if the condition `put.when` is met, and returns whether it was. Fails if the

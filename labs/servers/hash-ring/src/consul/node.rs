@@ -23,7 +23,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct ConsulConfig {
     /// How the agent describes itself to clients.
     pub identity: Identity,
-    /// The configuration of the inner catalog.
+    /// The configuration of the inner catalog. If `snapshot_every` is set, to any time, the node
+    /// saves its keys and sessions at each change.
     pub catalog: CatalogConfig,
     /// The limits of the key-value store.
     pub kv: KvLimits,
@@ -89,8 +90,10 @@ pub struct ConsulNode {
     pub(super) kv: Kv,
     pub(super) waits: Waits,
     pub(super) watches: Watches,
-    /// A random number that makes session IDs differ after each restart.
+    /// A random number that makes session IDs differ whenever the server starts empty.
     pub(super) salt: u64,
+    /// The length in bytes at which the journal is next compacted.
+    pub(super) compact_at: u64,
     last_op_number: u64,
     pub(super) service_list: ServiceList,
     /// The index at which `service_list` last changed.
@@ -135,8 +138,19 @@ impl<'t, 'c> Turn<'t, 'c> {
         &mut self,
         run: impl FnOnce(&mut Catalog, &mut Ctx<'_, Catalog>),
     ) -> Vec<InnerAnswer<hash_ring::Reply>> {
+        // A durable catalog goes through all its sessions at every request, even a heartbeat, so we
+        // only let it save in `save_catalog_sessions`.
+        let config = CatalogConfig {
+            snapshot_every: None,
+            ..self.cx.cfg().catalog.clone()
+        };
+        let Role {
+            dir, msg, timer, ..
+        } = CATALOG;
         let catalog = &mut self.node.catalog;
-        let answers = self.cx.scope(&CATALOG, |cx| run(catalog, cx));
+        let ((), answers) = self
+            .cx
+            .scope_with(&config, dir, msg, timer, |cx| run(catalog, cx));
 
         let (session_events, rest): (Vec<_>, Vec<_>) = answers
             .into_iter()
@@ -147,6 +161,15 @@ impl<'t, 'c> Turn<'t, 'c> {
             }
         }
         rest
+    }
+
+    /// Has the catalog save its sessions, which it does after any request.
+    pub fn save_catalog_sessions(&mut self) {
+        let op = self.next_catalog_op();
+        let catalog = &mut self.node.catalog;
+        // This request changes nothing, and the sessions that are due have already ended.
+        let request = hash_ring::Request::Session(SessionId(0));
+        let _ = self.cx.scope(&CATALOG, |cx| catalog.on_op(cx, op, request));
     }
 
     /// Runs one of the catalog's handlers, and handles its answers to our watches.
@@ -257,7 +280,10 @@ impl Node for ConsulNode {
             catalog.on_op(cx, session_watch, hash_ring::Request::WatchSessions);
         });
 
-        ConsulNode {
+        // The catalog's snapshot would only have summaries of the instances, which we can't serve.
+        cx.cancel_timer(Timer::Catalog(hash_ring::Timer::Snapshot));
+
+        let mut node = ConsulNode {
             catalog,
             instances: BTreeMap::new(),
             checks: BTreeMap::new(),
@@ -268,11 +294,14 @@ impl Node for ConsulNode {
             waits: Waits::default(),
             watches: Watches::default(),
             salt: u64::from(cx.choose(u32::MAX)) << 32 | u64::from(cx.choose(u32::MAX)),
+            compact_at: 0,
             last_op_number: SESSION_WATCH_OP,
             service_list: ServiceList::default(),
             services_index: 1,
             sessions_index: 1,
-        }
+        };
+        Turn::new(&mut node, cx).recover();
+        node
     }
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {

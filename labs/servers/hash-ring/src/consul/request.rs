@@ -2,6 +2,7 @@
 //! runs them as its operations.
 
 pub use hash_ring::Status;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -96,7 +97,9 @@ pub struct Registration {
 }
 
 /// What happens to the keys of a session when it ends.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
+)]
 pub enum Behavior {
     /// The keys are unlocked, and keep their values.
     #[default]
@@ -106,7 +109,7 @@ pub enum Behavior {
 }
 
 /// A session, as a client creates it.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct SessionSpec {
     /// A human-readable name.
     pub name: String,
@@ -126,7 +129,7 @@ pub struct SessionSpec {
 }
 
 /// The IDs of the checks that a session depends on. A client can list them in three fields.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct SessionChecks {
     /// `NodeChecks`.
     pub node: Vec<String>,

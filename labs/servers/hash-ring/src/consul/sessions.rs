@@ -19,8 +19,8 @@ const TTL_MULTIPLIER: u32 = 2;
 
 /// Formats a session's ID as the UUID that clients expect.
 ///
-/// The second half is the ID, and the first half is its hash. `salt` changes with every restart, so
-/// a session from before a restart isn't mistaken for a new one.
+/// The second half is the ID, and the first half is its hash. `salt` changes whenever the server
+/// starts empty, so a session that it has forgotten isn't mistaken for a new one.
 pub fn uuid(salt: u64, id: SessionId) -> String {
     let hash = xxh3_64_with_seed(&id.0.to_le_bytes(), salt);
     format!(
@@ -78,6 +78,7 @@ impl Turn<'_, '_> {
             Some(hash_ring::Reply::Session(info)) => {
                 let session = (spec.clone(), info.created.0);
                 self.node.sessions.insert(info.id, session);
+                self.save(&[], &[info.id]);
                 self.sessions_changed();
                 Ok(Answer::SessionCreated(uuid(self.node.salt, info.id)))
             }
@@ -133,6 +134,7 @@ impl Turn<'_, '_> {
     /// Releases or deletes the keys of the sessions that the catalog has ended, and wakes the
     /// affected queries.
     pub fn sessions_ended(&mut self, ids: &[SessionId]) {
+        let mut changed_keys = Vec::new();
         for id in ids {
             let Some((spec, _)) = self.node.sessions.remove(id) else {
                 continue;
@@ -150,9 +152,12 @@ impl Turn<'_, '_> {
             if !keys.is_empty() {
                 self.count_change();
             }
-            for key in keys {
-                self.wake_key(&key);
-            }
+            changed_keys.extend(keys);
+        }
+
+        self.save(&changed_keys, ids);
+        for key in &changed_keys {
+            self.wake_key(key);
         }
         self.sessions_changed();
     }

@@ -24,6 +24,9 @@ const INDEX: HeaderName = HeaderName::from_static("x-consul-index");
 const KNOWN_LEADER: HeaderName = HeaderName::from_static("x-consul-knownleader");
 const LAST_CONTACT: HeaderName = HeaderName::from_static("x-consul-lastcontact");
 
+/// New requests wait while this many writes and replies are queued behind the disk.
+const MAX_QUEUED_EFFECTS: usize = 1024;
+
 /// The state that all connections share.
 pub(super) struct Handler {
     pub shell: Shell<ConsulNode>,
@@ -86,6 +89,7 @@ impl Handler {
             *text |= accepts_plain_text(&head);
         }
 
+        self.shell.room(MAX_QUEUED_EFFECTS).await;
         let mut answers = match self.shell.ask(op).map_err(|_| stopped())? {
             Asked::Answered(reply) => return Ok(self.respond(&reply, &format)),
             Asked::Waits(answers) => answers,
@@ -99,25 +103,26 @@ impl Handler {
             _ = stopping.wait_for(|stop| *stop) => return Err(stopped()),
         };
 
-        let read_again = || match self.read_now(path, query) {
+        let read_again = async || match self.read_now(path, query).await {
             Ok(reply) => self.respond(&reply, &format),
             Err(err) => self.reject(err),
         };
         Ok(match reply.answer {
-            Ok(Answer::WaitEnded { has_changed: true }) => share.response(read_again),
+            Ok(Answer::WaitEnded { has_changed: true }) => share.response(read_again).await,
             // This query timed out. It mustn't share its response, because any identical queries
             // are still waiting for something newer.
-            Ok(Answer::WaitEnded { has_changed: false }) => read_again(),
+            Ok(Answer::WaitEnded { has_changed: false }) => read_again().await,
             _ => self.respond(&reply, &format),
         })
     }
 
     /// Returns the current reply to a blocking query, without waiting for a change.
-    fn read_now(&self, path: &str, query: &str) -> Result<Reply, Refused> {
+    async fn read_now(&self, path: &str, query: &str) -> Result<Reply, Refused> {
         let op = decode_without_waiting(path, query)?;
-        match self.shell.ask(op) {
-            Ok(Asked::Answered(reply)) => Ok(reply),
-            _ => Err(stopped()),
+        match self.shell.ask(op).map_err(|_| stopped())? {
+            Asked::Answered(reply) => Ok(reply),
+            // The reply may show a change that isn't on disk yet.
+            Asked::Waits(mut answers) => answers.next().await.ok().flatten().ok_or_else(stopped),
         }
     }
 

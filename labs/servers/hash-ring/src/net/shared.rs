@@ -6,9 +6,10 @@
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::{Response, Uri};
-use std::cell::{OnceCell, RefCell};
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use tokio::sync::OnceCell;
 
 /// A query's path and parameters, except for its timeout. The parameters include the index, which
 /// never goes down, so queries with the same key are woken by the same change.
@@ -51,8 +52,11 @@ pub(super) struct Share<'s> {
 
 impl Share<'_> {
     /// Returns the group's response, and calls `build` if no other member has done so yet.
-    pub fn response(self, build: impl FnOnce() -> Response<Full<Bytes>>) -> Response<Full<Bytes>> {
-        self.slot.get_or_init(build).clone()
+    pub async fn response(
+        self,
+        build: impl AsyncFnOnce() -> Response<Full<Bytes>>,
+    ) -> Response<Full<Bytes>> {
+        self.slot.get_or_init(|| build()).await.clone()
     }
 }
 
@@ -77,23 +81,26 @@ mod tests {
     use hyper::StatusCode;
 
     /// Returns true if the second of two waiting queries for `target` gets the first's response.
-    fn is_shared(target: &'static str) -> bool {
+    async fn is_shared(target: &'static str) -> bool {
         let groups = SharedResponses::default();
         let uri = Uri::from_static(target);
         let first = groups.join(&uri);
         let second = groups.join(&uri);
 
-        first.response(|| {
-            let mut response = Response::default();
-            *response.status_mut() = StatusCode::NOT_FOUND;
-            response
-        });
-        second.response(Response::default).status() == StatusCode::NOT_FOUND
+        first
+            .response(async || {
+                let mut response = Response::default();
+                *response.status_mut() = StatusCode::NOT_FOUND;
+                response
+            })
+            .await;
+        let response = second.response(async || Response::default()).await;
+        response.status() == StatusCode::NOT_FOUND
     }
 
-    #[test]
-    fn queries_share_a_response_unless_they_wait_on_a_hash() {
-        assert!(is_shared("/v1/health/service/web?index=7"));
-        assert!(!is_shared("/v1/agent/service/web-1?hash=3f2a"));
+    #[tokio::test]
+    async fn queries_share_a_response_unless_they_wait_on_a_hash() {
+        assert!(is_shared("/v1/health/service/web?index=7").await);
+        assert!(!is_shared("/v1/agent/service/web-1?hash=3f2a").await);
     }
 }

@@ -19,7 +19,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 pub enum Kind {
     /// `consul agent -dev`.
     Consul,
-    /// Our `ring-server`.
+    /// Our `ring-server`, which is in memory too.
     Ours(Build),
 }
 
@@ -76,7 +76,7 @@ impl Registry {
                 let package = "hash-ring-solution";
                 let program =
                     built_with(package, "ring-server", "hash-ring-solution/server", build)?;
-                (program, format!("--listen 127.0.0.1:{port}"))
+                (program, format!("--in-memory --listen 127.0.0.1:{port}"))
             }
             Kind::Consul => (consul()?, agent(port)?),
         };

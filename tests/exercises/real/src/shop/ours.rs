@@ -105,7 +105,9 @@ impl Servers {
     }
 
     pub fn registry(&self, supervisor: &Supervisor) -> Result<String, Outcome> {
-        start(supervisor, "registry", Command::new(&self.0["ring-server"]))
+        let mut command = Command::new(&self.0["ring-server"]);
+        command.arg("--in-memory");
+        start(supervisor, "registry", command)
     }
 
     /// Two processes of the shop, and `balance` in front of them. `balance` learns of the two a moment later.

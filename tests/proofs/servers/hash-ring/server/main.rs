@@ -7,6 +7,7 @@ mod properties;
 mod proxy;
 mod recorded;
 mod refusing;
+mod restart;
 mod sessions;
 mod support;
 mod time;

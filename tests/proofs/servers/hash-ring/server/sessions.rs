@@ -3,7 +3,7 @@
 use crate::support::{done, json, register, with_server};
 use hash_ring_server::client::Client;
 
-async fn create(client: &mut Client, body: &str) -> String {
+pub async fn create(client: &mut Client, body: &str) -> String {
     let told = done(client, "PUT", "/v1/session/create", body).await;
     json(&told)["ID"].as_str().expect("an id").to_string()
 }
