@@ -9,8 +9,10 @@ use challenges::own_consensus::Server;
 use node::{Addr, Node, OpId};
 use sim::judge::{Linearizable, Progress, Search, Service, Story, operations};
 use sim::linear::Model;
+use sim::scenario::Recording;
 #[allow(unused_imports)] // unless the learner has removed `Debug`
 use sim::scenario::WithoutDebug as _;
+use sim::trace::Trace;
 use sim::{
     After, Ask, Checker, Faults, Map, Retries, Scenario, SimTime, Step, Strike, Test, Turn,
     Violation, ms,
@@ -211,8 +213,13 @@ pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
     t.judge(&vary(large_runs(long_outages())), (AtMostOnce, Linearizable(Texts), PATIENT), 8);
     t.search(&vary(comebacks()), PROMISES, old_answers().with_crashes(), 200_000);
     t.stories(&vary([3, 3, 3, 5].map(with_prompted).into()), PROMISES, &[bare_majorities], 300_000);
-    let crowded = vary(large(&[with_hasty_clients()], vec![Faults::none()]));
-    t.stories(&crowded, (AtMostOnce, Linearizable(Texts), PATIENT), &[old_backlog], 300_000);
+
+    // A short backlog comes first, because its failures are much easier to replay.
+    let short = |story: &mut Story<N>| old_backlog(story, &[6]);
+    t.stories(&vary(vec![with_hasty_clients()]), PROMISES, &[short], 50_000);
+    let long = |story: &mut Story<N>| old_backlog(story, &[20, 50, HASTY.len() - 1]);
+    let patient = vary(large(&[with_hasty_clients()], vec![Faults::none()]));
+    t.stories(&patient, (AtMostOnce, Linearizable(Texts), PATIENT), &[long], 300_000);
 }
 
 /// The fourth step.
@@ -452,15 +459,24 @@ const HASTY: Range<u32> = READER + 1..READER + 112;
 /// Returns three servers, with the clients of a story and the [`HASTY`] ones.
 fn with_hasty_clients<N: Store>() -> Scenario<N> {
     let add = |run: Scenario<N>, number| run.client(format!("hasty client {number}"), |_| None);
-    HASTY
-        .fold(with_prompted(3), add)
-        .retrying(Retries { most: 1, ..Retries::new(Texts::is_try_again) })
+    let once = Retries { most: 1, ..Retries::new(Texts::is_try_again) };
+    Scenario { draw: Some(trim_livelock), ..HASTY.fold(with_prompted(3), add).retrying(once) }
+}
+
+/// Keeps only the start of a very long trace. A server that applied an overwritten entry may reject
+/// its leader's messages forever, and ten seconds of that don't fit into a test's limit on output.
+fn trim_livelock<N: Store>(recording: &Recording<'_, N>, trace: &mut Trace) {
+    const MAX_EVENTS: usize = 12_000;
+    if recording.focused {
+        trace.folded = trace.events.len().saturating_sub(MAX_EVENTS);
+        trace.events.truncate(MAX_EVENTS);
+    }
 }
 
 /// Figure 8 of the Raft paper. A leader returns with a backlog from its earlier term, and is cut
 /// off while it copies that backlog to a voter. Part of the backlog is then on a majority, but a
 /// rival with a newer log can still overwrite it.
-fn old_backlog<N: Store>(story: &mut Story<N>) {
+fn old_backlog<N: Store>(story: &mut Story<N>, lengths: &[usize]) {
     story.keep_messages();
     let servers = story.nodes();
     let leader = find_leader(story, &servers);
@@ -473,7 +489,7 @@ fn old_backlog<N: Store>(story: &mut Story<N>) {
     let followers = without(&servers, &[leader]);
     story.wait(ms(10)..ms(60));
     connect_only(story, [followers[0], followers[1]]);
-    let backlog = story.one_of(&[6, 20, 50, HASTY.len() - 1]);
+    let backlog = story.one_of(lengths);
     for client in HASTY.skip(1).take(backlog) {
         // Only the first letter has to be seen later. The others get their own keys, because
         // checking many unanswered appends to one key takes too long.
