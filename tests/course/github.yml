@@ -1,6 +1,7 @@
 # Grades a class's repositories in parallel parts, then merges the results.
 # Needs two secrets: CLASS_TOKEN, a token that can read the students' repositories, and SEED_KEY, any secret string.
-# For a gradebook, commit its export with the usernames in an added `GitHub` column, and set ROSTER and REPORT below.
+# For a gradebook, commit a roster with the usernames in an added `GitHub` column, and set ROSTER below. Then download the results,
+# and merge them into your own with a fresh export, as the book's page "Grade a class" shows.
 name: Grade
 on:
   workflow_dispatch:
@@ -21,7 +22,6 @@ permissions:
 env:
   PARTS: 4
   ROSTER: "" # such as class.csv
-  REPORT: "" # canvas or moodle
 jobs:
   grade:
     runs-on: ubuntu-24.04
@@ -105,7 +105,7 @@ jobs:
           path: parts
       - name: Merge the parts
         run: |
-          cargo lab course merge parts/* --out results ${REPORT:+--report "$REPORT"} || [ $? -eq 1 ]
+          cargo lab course merge parts/* --out results || [ $? -eq 1 ]
       - uses: actions/upload-artifact@v7
         with:
           name: results

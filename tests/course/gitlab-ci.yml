@@ -1,11 +1,12 @@
 # Grades a class's submissions in parallel parts, then merges the results.
 # Put the submissions in the `handed-in` directory, and any secret string in a CI variable of type "File" called SEED_KEY.
 # The runner has to let jobs create a sandbox, so use a virtual machine, or Docker with `privileged = true`.
+# For a gradebook, commit a roster and set ROSTER below. Then download the results, and merge them into your own with a fresh export,
+# as the book's page "Grade a class" shows.
 variables:
   LAB: week-1 # an assignment from the course file, or a lab
   STAGES: "" # for a lab: the stages that count, such as "1-3"; empty for all
   ROSTER: "" # such as class.csv
-  REPORT: "" # canvas or moodle; ROSTER must then be that gradebook's export
 
 default:
   # The jobs only need this image for its rustup, which installs the version in rust-toolchain.toml.
@@ -45,7 +46,7 @@ merge:
   before_script:
     - rustup toolchain install || exit 2
   script:
-    - cargo lab course merge parts/* --out results ${REPORT:+--report "$REPORT"}
+    - cargo lab course merge parts/* --out results
   allow_failure:
     exit_codes: 1
   artifacts:

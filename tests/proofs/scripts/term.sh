@@ -25,7 +25,7 @@ pinned() { sed -n 's/^channel = "\(.*\)"$/\1/p' "$place/$1/rust-toolchain.toml";
 install_pinned() { (cd "$place/$1" && { cargo --version || rustup toolchain install --no-self-update; }); }
 # expect TABLE FILE: Moodle's dates aren't compared
 expect() {
-  sed -n "/^# $1\$/,/^\$/p" "$given/gradebooks.txt" | sed '1d; /^$/d' | diff - <(sed 's/,"[^"]* GMT"$//' "$2") || fail "$1"
+  sed -n "/^# $1\$/,/^\$/p" "$given/gradebooks.txt" | sed '1d; /^$/d' | diff - <(sed 's/,-$//' "$2") || fail "$1"
   echo "ok      the gradebook of $1"
 }
 # solve STUDENT LAB
@@ -105,6 +105,13 @@ week_1() {
 github_step() { sed -n "/- name: $1/,/^      - /p" tests/course/github.yml | sed '1,/run: |/d; $d'; }
 gitlab_line() { sed -n "s/^    - \(cargo lab course $1\)/\1/p" tests/course/gitlab-ci.yml; }
 
+# The instructor has downloaded the results of CI.
+export_week_2() {
+  rm -rf ../kept
+  lab instructor course merge results --out ../kept --roster "$given/canvas.csv" --report canvas
+  expect "week 2" ../kept/canvas.csv
+}
+
 # All hand in repositories. Bo skips the week, Di changes nothing, and Ed's code does not compile.
 week_2() {
   lab instructor course handout ../week-2 week-2
@@ -125,19 +132,19 @@ case $2 in
 esac
 END
   chmod +x ../bin/gh
-  export LAB=week-2 ROSTER=$given/canvas.csv REPORT=canvas
+  export LAB=week-2 ROSTER=$given/canvas.csv
   PATH=$place/bin:$PATH PREFIX=ds- DEADLINE='2027-03-01 23:59:59 -0500' GITHUB_REPOSITORY_OWNER=class bash -ec "$(github_step Fetch)"
   for part in 1 2; do
     PART=$part PARTS=2 RUNNER_TEMP=$place SEED_KEY="a secret text" bash -ec "$(github_step Grade)"
   done
   bash -ec "$(github_step Merge)"
-  expect "week 2" results/canvas.csv
+  export_week_2
   rm -r parts results
   for part in 1 2; do
     CI_NODE_INDEX=$part CI_NODE_TOTAL=2 SEED_KEY=$place/seed.key bash -ec "$(gitlab_line grade)"
   done
   bash -ec "$(gitlab_line merge)"
-  expect "week 2" results/canvas.csv
+  export_week_2
 }
 
 # hide_test CONDITION: a hidden test of stage 5, with 2 points
@@ -177,9 +184,9 @@ week_3() {
   lab instructor course grade ../third week-3 --report moodle
   said "changed: Di: 27 of 29 points -> 29 of 29 points"
   expect "week 3 with the fixed test" results-week-3/moodle.csv
-  lab instructor course grade handed-in week-2 --seed-key ../seed.key --out results --report canvas
+  lab instructor course grade handed-in week-2 --seed-key ../seed.key --out ../kept --report canvas
   [ "$(grep -cF '(as before)' ../said)" -eq 5 ] || fail "a test of rpc has voided results of lock"
-  expect "week 2" results/canvas-all.csv
+  expect "week 2" ../kept/canvas-all.csv
 }
 
 # time_again CLASS SIZE OPTION...: grades the class twice, and prints the time of the second run

@@ -173,7 +173,7 @@ fn a_row_that_needs_a_look_has_no_grade_in_any_gradebook() {
         .copy
         .write("list", "Name,ID,toy (5)\nPoints Possible,,10\nann,7,\n");
     class.hand_in("ann/src/lib.rs", &class.reference());
-    let options = "--no-sandbox --stages 1 --roster list --report canvas --report moodle --report gradescope --report classroom50";
+    let options = "--no-sandbox --stages 1 --roster list --report canvas --report gradescope --report classroom50";
     class.grade(options).ends_with(0).has("10 of 10 points");
     class
         .copy
@@ -187,7 +187,6 @@ fn a_row_that_needs_a_look_has_no_grade_in_any_gradebook() {
         .ends_with(1);
     let read = |file: &str| class.copy.read(&format!("results/{file}"));
     assert!(read("canvas.csv").ends_with("\nPoints Possible,,,,,10\n"));
-    assert_eq!(read("moodle.csv").lines().count(), 1);
     let table = read("course.csv");
     assert!(table.contains("\"ann\",needs a look,,10,,1,"), "{table}");
     assert!(
@@ -213,4 +212,10 @@ fn a_row_that_needs_a_look_has_no_grade_in_any_gradebook() {
     }
     assert!(!read("students/ann/junit.xml").contains("points"));
     assert!(!read("students/ann/feedback.html").contains("You earned"));
+
+    let worksheet = "Identifier,Name,Grade,Maximum Grade\nParticipant 7,ann,,10\n";
+    class.copy.write("list", worksheet);
+    let options = "--no-sandbox --stages 1 --roster list --report moodle";
+    class.grade(options).has("without ann (needs a look)");
+    assert_eq!(read("moodle.csv").lines().count(), 1);
 }

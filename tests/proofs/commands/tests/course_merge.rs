@@ -1,6 +1,7 @@
 //! `cargo lab course merge`: only parts that were graded in the same way are put together.
 
 use crate::support::class::Class;
+use serde_json::Value;
 use std::fs;
 
 #[test]
@@ -270,7 +271,7 @@ fn a_merge_refuses_to_choose_between_sections() {
 #[test]
 fn an_old_part_does_not_take_back_a_later_excuse() {
     let class = sections("merge_stale", "Bo,2,B,,", ["", ""]);
-    let merge = || class.copy.lab("course merge a b --report canvas --scale");
+    let merge = || class.copy.lab("course merge a b --scale");
     merge().ends_with(0);
     let grade = |part: &str, rows: &str| {
         let roster = format!("Student,ID,Section,Group,toy (5)\n{rows}\n");
@@ -283,8 +284,10 @@ fn an_old_part_does_not_take_back_a_later_excuse() {
     grade("b", "Bo,2,B,,EX");
     let said = merge();
     said.ends_with(0).has("replaced the roster of a,");
-    said.has("without Ann (excused)")
-        .has("without Bo (excused)");
+    let stored: Value = serde_json::from_str(&class.copy.read("results/course.json")).unwrap();
+    for name in ["Ann", "Bo"] {
+        assert_eq!(stored["identities"][name]["grades"]["toy (5)"], "EX");
+    }
 }
 
 #[test]

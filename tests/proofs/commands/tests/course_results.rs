@@ -144,7 +144,7 @@ fn only_newer_work_replaces_points_unless_the_instructor_says_so() {
     arrive(&class, &[], "--roster roster --out late").ends_with(0);
     class
         .copy
-        .lab("course merge late --report canvas")
+        .lab("course merge late --roster roster --report canvas")
         .ends_with(0);
     assert!(grades(&class).starts_with("1=21 "));
 }
@@ -262,16 +262,97 @@ fn a_merge_knows_what_was_exported() {
     // The part's own export can't tell that Ann's 11 points are ours.
     export(&class, &["ann_1_30_21.pdf", "bo_2_31_22.pdf"], "").has("without Ann (keeps 11.00, ");
 
-    let merge = "course merge results --out kept --report canvas";
+    let merge = "course merge results --out kept --roster roster --report canvas";
     class.copy.lab(merge).has("without Bo (keeps 0.00, ");
     assert_eq!(grades_in(&class, "kept/canvas.csv"), "1=21");
 
     export_from_canvas(&class, 3, ["11.00", "0.00", "0.00"]);
-    arrive(&class, &[], "--roster roster --out kept");
     class
         .copy
-        .lab("course merge kept --out new --report canvas");
+        .lab("course merge kept --out new --roster roster --report canvas");
     assert_eq!(grades_in(&class, "new/canvas-all.csv"), "1=21");
+}
+
+#[test]
+fn a_copy_of_an_old_export_is_not_fresh() {
+    let class = exported_once("results_copied_roster");
+    for day in [2, 3] {
+        // A checkout can change the line endings too.
+        let copy = class.copy.read("roster").replace('\n', "\r\n");
+        save_roster(&class, day, &copy);
+        arrive(&class, &[], "--roster roster");
+        assert_eq!(to_import(&class), "");
+        export_from_canvas(&class, day, ["", "", ""]);
+    }
+}
+
+#[test]
+fn a_merge_only_exports_with_a_roster_of_its_own() {
+    let class = exported_once("results_ci");
+    fs::rename(class.copy.path("results"), class.copy.path("kept")).unwrap();
+    // CI checks out a roster from before the first import, with one more student.
+    export_from_canvas(&class, 9, ["", "", ""]);
+    class.copy.edit("roster", "Cy,", "Di,4,A,\nCy,");
+    let files = ["ann_1_30_21.pdf", "bo_2_31_22.pdf"];
+    grade_download(&class, &files, "--roster roster");
+    for out in ["new", "kept"] {
+        let merge = format!("course merge results --out {out} --report canvas");
+        let said = class.copy.lab(&merge);
+        said.ends_with(1).has("canvas.csv wasn't written");
+        arrive(&class, &[], &format!("--out {out}")).has("canvas.csv wasn't written");
+    }
+
+    export_from_canvas(&class, 2, ["0.00", "12.00", "0.00"]);
+    class
+        .copy
+        .lab("course merge results --out kept --report canvas --roster roster")
+        .has("without Ann (keeps 0.00, ")
+        .has("aren't in the gradebook's export: Di");
+    assert_eq!(grades_in(&class, "kept/canvas.csv"), "2=22");
+}
+
+#[test]
+fn one_systems_export_gives_no_file_for_the_other() {
+    let worksheet = "Identifier,Name,Grade,Maximum Grade\nParticipant 7,Ann,,30\n";
+    for (roster, kind) in [(ROSTER, "moodle"), (worksheet, "canvas")] {
+        let class = class("results_other_system");
+        class.copy.write("roster", roster);
+        class
+            .grade(&format!("--no-sandbox --roster roster --report {kind}"))
+            .has("note: the points can't be exported yet")
+            .has(&format!("{kind}.csv wasn't written: the roster is from"))
+            .ends_with(1);
+        assert!(!class.copy.path(&format!("results/{kind}.csv")).exists());
+    }
+}
+
+#[test]
+fn a_student_who_was_in_no_export_gets_no_row() {
+    let class = class("results_never_exported");
+    grade_download(&class, &["di_4_20_14.pdf"], "");
+    export_from_canvas(&class, 1, ["", "", ""]);
+    arrive(&class, &[], "--roster roster");
+    assert_eq!(grades(&class), "1=0 2=0 3=0");
+
+    let list = "Student,ID,Section\nAnn,1,A\nEd,5,A\n";
+    class.copy.write("list", list);
+    arrive(&class, &[], "--roster list")
+        .ends_with(1)
+        .has("aren't in the gradebook's export: Ed, di");
+    assert_eq!(grades(&class), "1=0 2=0 3=0");
+}
+
+#[test]
+fn moodle_gets_its_own_english_dates_back() {
+    let class = class("results_moodle_dates");
+    let date = "\"Saturday, 3 January 1970, 10:00 AM\"";
+    let header = "Identifier,Name,Grade,Maximum Grade,Last modified (grade)";
+    let rows = format!("Participant 1,Ann,,30,{date}\nParticipant 2,Bo,,30,-\n");
+    save_roster(&class, 9, &format!("{header}\n{rows}"));
+    class.grade("--no-sandbox --roster roster --report moodle");
+    let text = class.copy.read("results/moodle.csv");
+    let rows = format!("1,Ann,,,,0.000001,{date}\nParticipant 2,Bo,,,,0.000001,-\n");
+    assert!(text.ends_with(&rows), "{text}");
 }
 
 #[test]
@@ -282,8 +363,15 @@ fn the_grades_that_an_earlier_release_exported_are_still_ours() {
     let stored = class.copy.read("results/course.json");
     let mut stored: Value = serde_json::from_str(&stored).unwrap();
     stored.as_object_mut().unwrap().remove("exports");
-    stored["roster"].as_object_mut().unwrap().remove("saved_at");
+    for field in ["export_times", "latest_exports"] {
+        stored["roster"].as_object_mut().unwrap().remove(field);
+    }
     class.copy.write("results/course.json", &stored.to_string());
+
+    // This is a copy of the roster that the earlier release used.
+    export_from_canvas(&class, 49_000, ["", "", ""]);
+    arrive(&class, &[], "--roster roster");
+    assert_eq!(to_import(&class), "");
 
     // Ann's second grade was never imported.
     export_from_canvas(&class, 50_000, ["11.00", "0.00", "0.00"]);
@@ -309,7 +397,7 @@ fn moodle_gets_dates_that_it_can_read_and_zeros_that_it_stores() {
 
     export_from_moodle(1, ["", "", ""], "-");
     arrive(&class, &[], "--roster roster --report moodle");
-    let zero = "Teilnehmer/in2,Bo,,,,0.000001,\"Fri, 02 Jan 1970 00:00:00 GMT\"\n";
+    let zero = "Teilnehmer/in2,Bo,,,,0.000001,-\n";
     assert!(class.copy.read("results/moodle.csv").contains(zero));
 
     export_from_moodle(
@@ -323,10 +411,10 @@ fn moodle_gets_dates_that_it_can_read_and_zeros_that_it_stores() {
     let late = "(b)\nTeilnehmer/in2,Bo,,,,12,\"Sat, 10 Jan 1970 00:00:00 GMT\"\n";
     assert!(class.copy.read("results/moodle.csv").ends_with(late));
 
-    // With the roster's date, Moodle would skip this row because of our own import.
+    // A later date would let this row replace a grade that was entered by hand since.
     let rows = export_rows(&["Bo_2_assignsubmission_file_22.pdf"]);
     assert!(
-        matches!(&rows[..], [row] if row.contains(",22,") && !row.contains("1970")),
+        matches!(&rows[..], [row] if row.contains(",22,") && row.contains("10 Jan 1970")),
         "{rows:?}"
     );
 }
@@ -352,7 +440,7 @@ fn one_file_never_has_points_from_two_sets_of_tests() {
 
 #[test]
 fn no_gradebook_file_is_written_until_a_run_has_seen_an_export() {
-    let advice = "Pass that export to `course grade` as --roster";
+    let advice = "Pass a fresh export as --roster";
     for roster in ["", "--roster list", "--roster excuses"] {
         let class = class("results_no_export");
         class.copy.write("list", "Name,ID\nAnn,1\n");
@@ -519,7 +607,9 @@ fn a_new_member_gets_the_groups_latest_result_or_a_look() {
         let part = options.strip_prefix("--out ").unwrap_or("results");
         class
             .copy
-            .lab(&format!("course merge {part} --report canvas"))
+            .lab(&format!(
+                "course merge {part} --roster roster --report canvas"
+            ))
             .ends_with(1)
             .has("without Ed (needs a look)");
         arrive(&class, &[late], "").ends_with(0);
@@ -560,7 +650,9 @@ fn a_student_who_enrols_late_gets_no_zero_from_a_part_or_a_single_run() {
         arrive(&class, &[], &format!("--roster roster {options}"));
         class
             .copy
-            .lab(&format!("course merge {part} --report canvas"))
+            .lab(&format!(
+                "course merge {part} --roster roster --report canvas"
+            ))
             .ends_with(1)
             .has("Fay Wu  needs a look: wu-fay may be");
         assert!(!grades(&class).contains("8="), "{options}");
@@ -569,9 +661,15 @@ fn a_student_who_enrols_late_gets_no_zero_from_a_part_or_a_single_run() {
 
 #[test]
 fn points_are_scaled_to_the_gradebooks_maximum_only_when_asked() {
-    for roster in [
-        "Section;Student;ID;toy (5)\n;Punkte;;1.000,00\nA;Ann;1;\nA;Student, Test;9;\n",
-        "ID,Name,Note,Max,T (a),T (b)\nTeilnehmer/in7,Ann,,1000,-,-\n",
+    for (roster, kind) in [
+        (
+            "Section;Student;ID;toy (5)\n;Punkte;;1.000,00\nA;Ann;1;\nA;Student, Test;9;\n",
+            "canvas",
+        ),
+        (
+            "ID,Name,Note,Max,T (a),T (b)\nTeilnehmer/in7,Ann,,1000,-,-\n",
+            "moodle",
+        ),
     ] {
         let class = class("results_scale");
         class.copy.write("list", "Name,ID\nAnn,1\n");
@@ -586,9 +684,10 @@ fn points_are_scaled_to_the_gradebooks_maximum_only_when_asked() {
         for file in ["results/canvas.csv", "results/moodle.csv"] {
             assert!(!class.copy.path(file).exists(), "{file}");
         }
-        for options in ["--scale", ""] {
-            arrive(&class, &[], options).has("1000");
-            assert_eq!(grades(&class), "1=366.67");
+        for (options, suffix) in [("--scale", ""), ("", "-all")] {
+            grade_download(&class, &[], &format!("--report {kind} {options}")).has("1000");
+            let text = class.copy.read(&format!("results/{kind}{suffix}.csv"));
+            assert!(text.contains(",366.67"), "{text}");
         }
     }
 }

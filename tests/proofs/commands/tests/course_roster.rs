@@ -2,10 +2,15 @@
 
 use crate::support::class::Class;
 
-/// Moodle's file without its dates, which depend on when the roster was saved.
+/// Moodle's file without its dates, which may depend on when the roster was saved.
 fn without_dates(class: &Class, file: &str) -> String {
     let text = class.copy.read(&format!("results/{file}"));
-    let undated = |line: &str| format!("{}\n", line.split(",\"").next().unwrap());
+    let undated = |line: &str| {
+        format!(
+            "{}\n",
+            line.split(",\"").next().unwrap().trim_end_matches(",-")
+        )
+    };
     text.lines().map(undated).collect()
 }
 
@@ -25,9 +30,9 @@ fn canvas_gets_its_own_columns_back() {
     let wanted = "Student,ID,SIS User ID,SIS Login ID,Section,Sums\nPoints Possible,,,,,30\n\
         '=Bo,3,S3,bo,A,0\n\"Chen, Mia\",2,S2,mchen2,B,0\n";
     assert_eq!(class.copy.read("results/canvas.csv"), wanted);
-    class
-        .copy
-        .lab("course merge results --out all --report canvas --assignment Sums");
+    class.copy.lab(
+        "course merge results --out all --roster in/grades.csv --report canvas --assignment Sums",
+    );
     assert_eq!(class.copy.read("all/canvas-all.csv"), wanted);
 }
 
@@ -105,7 +110,9 @@ fn an_excuse_and_points_by_hand_stay_in_the_gradebook() {
     class.grade("--no-sandbox --roster short.csv").ends_with(0);
     class
         .copy
-        .lab("course merge results --out all --report canvas --assignment Lab-1")
+        .lab(
+            "course merge results --out all --roster roster.csv --report canvas --assignment Lab-1",
+        )
         .ends_with(0)
         .has("without Ann (excused)");
     assert!(

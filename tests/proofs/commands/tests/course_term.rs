@@ -152,9 +152,9 @@ fn a_merge_adds_to_the_results_of_its_assignment() {
     fs::create_dir(copy.path("in")).unwrap();
     let grade = "course grade in week-1 --no-sandbox --out part";
     copy.lab(&format!("{grade} --roster roster")).ends_with(0);
-    copy.lab("course merge part --report canvas --assignment Sums")
+    copy.lab("course merge part --roster roster --report canvas --assignment Sums")
         .ends_with(0);
-    copy.lab("course merge part --report canvas")
+    copy.lab("course merge part --roster roster --report canvas")
         .ends_with(0)
         .has("without Ann (excused)");
     assert!(copy.read("results-week-1/canvas.csv").contains(",Sums\n"));

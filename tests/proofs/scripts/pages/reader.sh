@@ -85,9 +85,10 @@ runner() {
   # What the reader brings along.
   case " $* " in
   " update "*) [ -d ../my-workbook ] || system "$RUNNER" new ../my-workbook >/dev/null ;;
-  *" submissions.zip "*) mkdir -p submissions.zip && printf 'Name,ID\nAnn,4711\n' >class.csv ;;&
+  *" submissions.zip "*) mkdir -p submissions.zip && printf 'Student,ID,Section,week-2 (1)\nPoints Possible,,,70\nAnn,4711,A,\n' >class.csv ;;&
   *" seed.key "*) [ -e seed.key ] || openssl rand -hex 16 >seed.key ;;
   *" handed-in "*) mkdir -p handed-in ;;
+  *" from-ci "*) cp -r part-1 from-ci ;;
   " diff "* | " solution "* | " hunt "*) set -- "$@" --yes ;;
   *" --schedule "*) echo '[]' >schedule.json ;;
   esac

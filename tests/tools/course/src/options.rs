@@ -72,6 +72,7 @@ cargo lab course merge FOLDER...
 Combines the results of several shards, and lists any shards and students that are missing.
 
   --out FOLDER        where the results go (default: results-ASSIGNMENT, or results for a lab, in the workbook)
+  --roster FILE       a fresh export of the gradebook, which --report canvas and --report moodle need
   --report KIND       also write the results for canvas, moodle, gradescope or classroom50; may be repeated
   --assignment TITLE  the assignment's title in Canvas (default: as in the shards)
   --new-key           allow a different seed key than the stored results used
@@ -206,6 +207,7 @@ impl Grade {
 /// The options of `course merge`, which [`MERGE_HELP`] describes.
 pub struct Merge {
     pub parts: Vec<PathBuf>,
+    pub roster: Option<PathBuf>,
     pub new_key: bool,
     pub output: Output,
 }
@@ -526,6 +528,7 @@ impl Args {
         }
         Ok(Merge {
             parts: self.positional.iter().map(PathBuf::from).collect(),
+            roster: self.take("roster").map(PathBuf::from),
             new_key: self.take("new-key").is_some(),
             output: self.output()?,
         })

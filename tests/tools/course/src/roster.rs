@@ -43,9 +43,13 @@ pub struct Roster {
     /// numbers.
     #[serde(default)]
     pub maxima: BTreeMap<String, String>,
-    /// When the gradebook's latest export that has a student was saved, by the student's first ID.
+    /// When each export that we've seen was saved, by its [digest](Roster::digest). The earliest
+    /// time counts, because a copy or a checkout gives an old export a new one.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    saved_at: BTreeMap<String, SystemTime>,
+    pub export_times: BTreeMap<String, SystemTime>,
+    /// The digest of the latest export that has a student, by the first of the student's [`keys`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub latest_exports: BTreeMap<String, String>,
 }
 
 impl Roster {
@@ -54,9 +58,23 @@ impl Roster {
         self.worksheet.is_some() || !self.assignments.is_empty()
     }
 
-    /// Returns how recent the student's [`Identity::grades`] are, if they come from a gradebook.
+    /// Returns true if the gradebook is Moodle's, rather than Canvas's.
+    pub fn is_moodle(&self) -> bool {
+        self.worksheet.is_some() || self.maxima.contains_key(&Worksheet::default().grade)
+    }
+
+    /// Returns how recent the student's [`Identity::grades`] are, or `None` if they don't come from
+    /// a gradebook.
     pub fn saved_at(&self, student: &Identity) -> Option<SystemTime> {
-        self.saved_at.get(student.ids().next()?).copied()
+        let digest = keys(student).find_map(|key| self.latest_exports.get(&key))?;
+        self.export_times.get(digest).copied()
+    }
+
+    /// Stops treating the student's [`Identity::grades`] as coming from a gradebook.
+    pub fn forget_export(&mut self, student: &Identity) {
+        for key in keys(student) {
+            self.latest_exports.remove(&key);
+        }
     }
 
     /// Fills in what this roster lacks from an earlier run's. For example, a fresh export doesn't
@@ -65,8 +83,12 @@ impl Roster {
         if self.maxima.is_empty() {
             self.maxima.clone_from(&earlier.maxima);
         }
-        for (id, time) in &earlier.saved_at {
-            self.saved_at.entry(id.clone()).or_insert(*time);
+        for (digest, &time) in &earlier.export_times {
+            let ours = self.export_times.entry(digest.clone()).or_insert(time);
+            *ours = time.min(*ours);
+        }
+        for (key, digest) in earlier.latest_exports.clone() {
+            self.latest_exports.entry(key).or_insert(digest);
         }
 
         let lacks_groups =
@@ -103,7 +125,8 @@ impl Roster {
     /// Returns a hash of the roster's contents.
     pub fn digest(&self) -> String {
         let timeless = Roster {
-            saved_at: BTreeMap::new(),
+            export_times: BTreeMap::new(),
+            latest_exports: BTreeMap::new(),
             ..self.clone()
         };
         let content = serde_json::json!(timeless).to_string();
@@ -176,6 +199,20 @@ impl Roster {
     }
 }
 
+/// Returns the student's IDs, each with its kind, so that student number 4 isn't Canvas's user 4.
+fn keys(student: &Identity) -> impl Iterator<Item = String> {
+    [
+        ("canvas", &student.canvas_id),
+        ("moodle", &student.moodle_id),
+        ("number", &student.number),
+        ("login", &student.login),
+        ("email", &student.email),
+    ]
+    .into_iter()
+    .filter(|(_, id)| !id.is_empty())
+    .map(|(kind, id)| format!("{kind} {id}"))
+}
+
 /// Turns Canvas's column title `Lab 1 (551)` into `Lab 1`. Returns `None` if the title has no ID.
 pub fn without_assignment_id(title: &str) -> Option<&str> {
     let (name, id) = title.strip_suffix([')', '）'])?.rsplit_once(['(', '（'])?;
@@ -228,13 +265,15 @@ pub fn read(path: &Path) -> Result<Roster, Error> {
         ))
     })?;
 
-    if roster.is_export() {
+    if roster.is_export() || !roster.maxima.is_empty() {
         let time = metadata.modified().map_err(Error::file("read", path))?;
-        let ids = roster
+        let digest = roster.digest();
+        roster.latest_exports = roster
             .students
             .iter()
-            .filter_map(|student| student.ids().next());
-        roster.saved_at = ids.map(|id| (id.to_string(), time)).collect();
+            .filter_map(|student| Some((keys(student).next()?, digest.clone())))
+            .collect();
+        roster.export_times.insert(digest, time);
     }
     Ok(roster)
 }
@@ -265,7 +304,8 @@ fn parse(bytes: &[u8]) -> Result<Roster, String> {
             .filter(|title| without_assignment_id(title).is_some())
             .collect(),
         worksheet: table.worksheet,
-        saved_at: BTreeMap::new(),
+        export_times: BTreeMap::new(),
+        latest_exports: BTreeMap::new(),
     })
 }
 

@@ -2,8 +2,9 @@
 //!
 //! We only see the gradebook through the roster, and never learn whether a file was imported. A
 //! roster that was saved after the one that the last export used is *fresh*, and we take it at its
-//! word. Any other roster can't show what happened since, so we then don't repeat a grade: the
-//! instructor may have imported it, and changed it by hand.
+//! word. A copy of an export that we've seen is as old as that export. Any other roster can't show
+//! what happened since, so we then don't repeat a grade: the instructor may have imported it, and
+//! changed it by hand.
 
 use super::Course;
 use super::gradebook::{self, shows_grade};
@@ -38,8 +39,8 @@ pub struct Entry<'a> {
     pub cell: Option<&'a String>,
     /// When the grade was last modified, in Moodle's words. It's empty for Canvas.
     pub graded_at: &'a str,
-    /// When the roster was saved, if it's a gradebook's export.
-    pub saved_at: Option<SystemTime>,
+    /// When the roster was saved.
+    pub saved_at: SystemTime,
 }
 
 /// What an export does with one student's grade.
@@ -62,13 +63,13 @@ impl History {
     pub fn export(&mut self, grade: f64, entry: &Entry) -> Action {
         let shows = |grade: &f64| entry.cell.is_some_and(|cell| shows_grade(cell, *grade));
         let position = self.grades.iter().rposition(shows);
-        let is_fresh = entry.saved_at > self.roster_saved_at;
+        let is_fresh = Some(entry.saved_at) > self.roster_saved_at;
         if is_fresh {
             let ours = position.filter(|&index| self.may_be_imported(index, entry));
             self.imported = ours.unwrap_or(self.imported);
             self.by_hand = entry.cell.filter(|_| ours.is_none()).cloned();
             self.graded_at = entry.graded_at.into();
-            self.roster_saved_at = entry.saved_at;
+            self.roster_saved_at = Some(entry.saved_at);
         }
 
         let unknown = entry.cell.filter(|_| position.is_none());
@@ -88,11 +89,6 @@ impl History {
             Some(_) if !is_fresh => Action::Replace,
             _ => Action::Export,
         }
-    }
-
-    /// Returns true if we've exported more than one grade for this student.
-    pub fn is_regraded(&self) -> bool {
-        self.grades.len() > 1
     }
 
     /// Returns true if an import explains why `entry` shows the grade at `index`, given that the
@@ -140,6 +136,13 @@ impl Course {
             let written_at = written_at.map_err(Error::file("read", &file))?;
             let target = gradebook::maximum(self).filter(|_| self.is_scaled);
 
+            let digests: Vec<String> = self.known_rosters().collect();
+            if let Some(roster) = &mut self.roster {
+                for digest in digests {
+                    roster.export_times.entry(digest).or_insert(written_at);
+                }
+            }
+
             let mut histories = Histories::new();
             for student in &self.students {
                 let archive = record::dir_in(&results.join("history"), student);
@@ -182,7 +185,7 @@ mod tests {
             let entry = Entry {
                 cell: cell.as_ref(),
                 graded_at,
-                saved_at: Some(saved_at),
+                saved_at,
             };
             action = history.export(grade, &entry);
         }

@@ -27,7 +27,7 @@ const PRECISION: f64 = 0.01;
 const MOODLE_ZERO: &str = "0.000001";
 
 const NO_EXPORT: &str = "only the gradebook's export shows its maximum and the grades that were \
-                         entered by hand. Pass that export to `course grade` as --roster";
+                         entered by hand. Pass a fresh export as --roster";
 
 /// A file to import, and what the instructor should know about it.
 #[derive(Default)]
@@ -38,6 +38,8 @@ pub struct Gradebook {
     pub repeated_rows: Vec<Vec<String>>,
     /// The students who were omitted because they have no ID that this gradebook can use.
     pub without_id: Vec<String>,
+    /// The students who were omitted because no export shows their entry.
+    pub unlisted: Vec<String>,
     /// The students who were omitted on purpose, as `name (reason)`.
     pub untouched: Vec<String>,
     pub warnings: Vec<String>,
@@ -57,8 +59,12 @@ pub struct Grades<'a> {
 
 impl<'a> Grades<'a> {
     /// Fails with a message for the instructor if the gradebook might misread the points.
-    pub fn new(course: &'a Course, records: &'a [Record]) -> Result<Grades<'a>, String> {
-        let roster = course.roster.as_ref().ok_or(NO_EXPORT)?;
+    pub fn new(
+        course: &'a Course,
+        records: &'a [Record],
+        kind: ReportKind,
+    ) -> Result<Grades<'a>, String> {
+        let roster = export_for(course, kind)?;
 
         let mut graded: Vec<&Record> = records
             .iter()
@@ -147,14 +153,13 @@ impl<'a> Column<'a> {
 /// Returns the roster's cell with the assignment's maximum, if it has exactly one.
 fn maximum_cell(course: &Course) -> Option<&String> {
     let roster = course.roster.as_ref()?;
-    let in_canvas = match Column::find(course, course.column_title()).keys[..] {
+    if roster.is_moodle() {
+        return roster.maxima.get(&roster.moodle_labels().grade);
+    }
+    match Column::find(course, course.column_title()).keys[..] {
         [only] => roster.maxima.get(only),
         _ => None,
-    };
-    roster
-        .maxima
-        .get(&roster.moodle_labels().grade)
-        .or(in_canvas)
+    }
 }
 
 /// Returns the assignment's maximum in the gradebook, if the roster leaves no doubt about it.
@@ -171,6 +176,23 @@ fn export(course: &Course) -> Option<&Roster> {
         .roster
         .as_ref()
         .filter(|roster| roster.is_export() || !roster.maxima.is_empty())
+}
+
+/// Returns the roster if it shows the entries of the gradebook `kind`, or else a message for the
+/// instructor.
+fn export_for(course: &Course, kind: ReportKind) -> Result<&Roster, &'static str> {
+    let roster = export(course)
+        .filter(|roster| !roster.latest_exports.is_empty())
+        .ok_or(NO_EXPORT)?;
+    match (kind, roster.is_moodle()) {
+        (ReportKind::Canvas, true) => {
+            Err("the roster is from Moodle. Pass Canvas's gradebook export as --roster")
+        }
+        (ReportKind::Moodle, false) => {
+            Err("the roster is from Canvas. Pass Moodle's grading worksheet as --roster")
+        }
+        _ => Ok(roster),
+    }
 }
 
 /// Compares our maximum with the gradebook's, and returns the one to scale to, if any. Fails with a
@@ -216,19 +238,23 @@ pub fn compare_maxima(
     max: Points,
     output: &Output,
 ) -> Result<Option<String>, Error> {
-    let is_requested = |kind| matches!(kind, &ReportKind::Canvas | &ReportKind::Moodle);
-    let has_gradebook = output.reports.iter().any(is_requested) || export(course).is_some();
+    let mut gradebooks = output.reports.clone();
+    gradebooks.retain(|kind| matches!(kind, ReportKind::Canvas | ReportKind::Moodle));
+    let has_gradebook = !gradebooks.is_empty() || export(course).is_some();
+    let refusal = gradebooks
+        .iter()
+        .find_map(|kind| export_for(course, *kind).err());
+    let cannot_export = |reason: &str| format!("the points can't be exported yet: {reason}");
 
     match find_target(course, max) {
+        Ok(_) if refusal.is_some() => Ok(refusal.map(cannot_export)),
         Ok(target) => Ok(target.map(|theirs| {
             format!("the assignment's {max} points are scaled to the gradebook's {theirs}")
         })),
         Err(reason) if course.is_scaled => Err(Error::Usage(format!(
             "--scale can't find the maximum: {reason}"
         ))),
-        Err(reason) => {
-            Ok(has_gradebook.then(|| format!("the points can't be exported yet: {reason}")))
-        }
+        Err(reason) => Ok(has_gradebook.then(|| cannot_export(&reason))),
     }
 }
 
@@ -338,16 +364,18 @@ pub fn moodle(course: &Course, grades: &Grades, histories: &mut Histories) -> Gr
         &labels.graded_at,
     ]];
 
-    let make_row = |identity: &Identity, grade: f64, as_of: Option<SystemTime>| {
+    let make_row = |identity: &Identity, grade: f64, saved_at: Option<SystemTime>| {
         let grade = if grade == 0.0 {
             MOODLE_ZERO.to_string()
         } else {
             grade.to_string()
         };
-        // Moodle skips a row if the student's grade was modified after this date. It writes dates
-        // in the instructor's language but only reads English ones, so the roster's is a last
-        // resort.
-        let date = as_of.map_or_else(|| identity.graded_at.clone(), httpdate::fmt_http_date);
+        // Moodle skips a row if the student's grade was modified after this date. Its own cell is
+        // safer than a file's time, but it only reads a hyphen or English, as in `Monday, 1 March`.
+        let cell = &identity.graded_at;
+        let date = saved_at
+            .filter(|_| cell != "-" && !cell.contains("day, "))
+            .map_or_else(|| cell.clone(), httpdate::fmt_http_date);
         let participant = match identity.moodle_id.as_str() {
             "" => String::new(),
             _ if has_groups && unchecked.contains(&identity.name) => String::new(),
@@ -431,8 +459,8 @@ pub fn shows_grade(cell: &str, grade: f64) -> bool {
 }
 
 /// Builds either gradebook, and adds its grades to `histories`. `make_row` takes a student, a
-/// grade, and the time up to which the grade may replace an entry. It returns the row's cells, or
-/// `None` if the student has no usable ID.
+/// grade, and the time of the student's export. It returns the row's cells, or `None` if
+/// the student has no usable ID.
 fn build(
     course: &Course,
     grades: &Grades,
@@ -466,36 +494,35 @@ fn build(
         }
 
         let grade = scaled(record.points, record.max, grades.target);
+        let saved_at = grades.roster.saved_at(identity);
+        let Some(row) = make_row(identity, grade, saved_at) else {
+            book.without_id.push(student.clone());
+            continue;
+        };
+        let Some(saved_at) = saved_at else {
+            book.unlisted.push(student.clone());
+            continue;
+        };
+
         let entry = Entry {
             cell: column.entry(identity),
             graded_at: &identity.graded_at,
-            saved_at: grades.roster.saved_at(identity),
+            saved_at,
         };
-        let mut history = histories.get(student).cloned().unwrap_or_default();
-        let action = history.export(grade, &entry);
-        let as_of = match action {
-            // Our own import is newer than the roster, and mustn't keep a regrade out.
-            Action::Replace | Action::Repeat if history.is_regraded() => Some(SystemTime::now()),
-            _ => entry.saved_at,
-        };
-        match (action, make_row(identity, grade, as_of)) {
-            (Action::Nothing, _) => {}
-            (Action::Keep(cell), _) if roster::is_excuse(&cell) => leave_out("excused"),
-            (Action::Keep(cell), _) => leave_out(&format!(
+        let history = histories.entry(student.clone()).or_default();
+        match history.export(grade, &entry) {
+            Action::Nothing => {}
+            Action::Keep(cell) if roster::is_excuse(&cell) => leave_out("excused"),
+            Action::Keep(cell) => leave_out(&format!(
                 "keeps {cell}, which may have been entered by hand; clear it to get {grade}"
             )),
-            (_, None) => {
-                book.without_id.push(student.clone());
-                continue;
-            }
-            (Action::Export, Some(row)) => book.rows.push(row),
-            (Action::Repeat, Some(row)) => book.repeated_rows.push(row),
-            (Action::Replace, Some(row)) => {
+            Action::Export => book.rows.push(row),
+            Action::Repeat => book.repeated_rows.push(row),
+            Action::Replace => {
                 replaced.push(student);
                 book.rows.push(row);
             }
         }
-        histories.insert(student.clone(), history);
     }
 
     if !replaced.is_empty() {

@@ -8,6 +8,8 @@ use super::record::{self, Record, Status};
 use super::store::{Arrival, REASSIGNED, Store, copy_files, is_same_dir, key_file};
 use super::{Course, gradebook, rows, siblings, sources};
 use crate::options::{Merge, Output, Shard};
+use crate::roster::index::Index;
+use crate::roster::{self, Roster};
 use crate::text::print_escaped;
 use lab::error::Error;
 use lab::style;
@@ -39,6 +41,11 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
             }
         }
     }
+    let export = read_export(&merged, &options)?;
+    // We can't tell how old a part's roster is, because CI checks it out anew for each run.
+    if let Some(roster) = &mut merged.roster {
+        roster.latest_exports.clear();
+    }
     merged.announce(earlier.as_ref(), out);
 
     let uploads = parts
@@ -60,6 +67,9 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
         &parts,
         output,
     )?);
+    if let Some(export) = export {
+        adopt_export(&mut merged, export);
+    }
     merged.write(out)?;
 
     let is_decided = merged.finish(&store, output, merged.records(out, BTreeMap::new()))?;
@@ -67,6 +77,48 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
         style::put(&format!("missing: {}\n", style::visible(item)));
     }
     Ok(missing.is_empty() && is_decided)
+}
+
+/// Reads `--roster`, if it was given.
+fn read_export(merged: &Course, options: &Merge) -> Result<Option<Roster>, Error> {
+    let export = options.roster.as_deref().map(roster::read).transpose()?;
+    if export
+        .as_ref()
+        .is_some_and(|export| export.latest_exports.is_empty() || merged.roster.is_none())
+    {
+        return Err(Error::Usage(
+            "`merge --roster` needs the gradebook's export, and parts that were graded with a \
+             roster. To match submissions to students, use `course grade --roster`"
+                .into(),
+        ));
+    }
+    Ok(export)
+}
+
+/// Makes `export` the roster, and gives each row its entries from there.
+fn adopt_export(merged: &mut Course, mut export: Roster) {
+    if let Some(old) = &merged.roster {
+        // The parts were graded with their groups, so those stay even without `--groups`.
+        export.fill_in_from(old, true);
+        merged.earlier_rosters.insert(old.digest());
+    }
+
+    let students = export.students.clone();
+    let index = Index::for_rosters(&students);
+    let enrolled = merged
+        .identities
+        .values_mut()
+        .filter(|identity| !identity.is_unmatched);
+    for identity in enrolled {
+        match index.find(identity).student().map(|row| &students[row]) {
+            Some(student) if rows::may_be_same(identity, student) => {
+                let old = std::mem::replace(identity, student.clone());
+                identity.fill_in_from(&old);
+            }
+            _ => export.forget_export(identity),
+        }
+    }
+    merged.roster = Some(export);
 }
 
 /// Copies the parts' results into the destination, and updates the rows of `merged`. Returns a

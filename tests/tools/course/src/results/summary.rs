@@ -122,7 +122,7 @@ impl Course {
             record::remove_if_exists(&path_of_all)?;
             feedback_zip::write(self, records, *kind, &output.dir)?;
 
-            let grades = match Grades::new(self, records) {
+            let grades = match Grades::new(self, records, *kind) {
                 Ok(grades) => grades,
                 Err(reason) => {
                     print_escaped(&format!("{name}.csv wasn't written: {reason}\n"));
@@ -135,7 +135,9 @@ impl Course {
                 ReportKind::Canvas => gradebook::canvas(self, &grades, &mut histories),
                 _ => gradebook::moodle(self, &grades, &mut histories),
             };
-            is_complete &= book.without_id.is_empty() && grades.outdated.is_empty();
+            is_complete &= book.without_id.is_empty()
+                && book.unlisted.is_empty()
+                && grades.outdated.is_empty();
             self.exports.insert(name.into(), histories);
             self.write(&output.dir)?;
 
@@ -145,6 +147,13 @@ impl Course {
                 style::put(&format!(
                     "{name}.csv leaves out the students whose ID is unknown: {names}. Grade with a \
                      --roster that has their IDs\n"
+                ));
+            }
+            if !book.unlisted.is_empty() {
+                print_escaped(&format!(
+                    "{name}.csv leaves out the students who aren't in the gradebook's export: {}. \
+                     Pass an export that has them as --roster\n",
+                    listed(&book.unlisted)
                 ));
             }
         }
