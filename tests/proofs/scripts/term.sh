@@ -93,7 +93,8 @@ week_1() {
   solve cy rpc
   upload bo late/bo_LATE_2_104_rpc.zip labs/rpc
   upload cy late/cy_LATE_3_105_rpc-1.zip labs/rpc
-  lab instructor course grade ../late "${options[@]}"
+  sed '/^Ann/s/,,$/,18,/; /^[BCD]/s/,,$/,0,/' "$given/canvas.csv" >../imported.csv
+  lab instructor course grade ../late week-1 --roster ../imported.csv --report canvas
   said "changed: Cy: does not compile -> 18 of 18 points"
   expect "week 1 with the late hand-ins" results-week-1/canvas.csv
   # The lock stands for another grader.
@@ -181,7 +182,8 @@ week_3() {
   lab instructor course grade ../third week-3 --roster "$given/moodle.csv" --report moodle
   expect "week 3" results-week-3/moodle.csv
   hide_test 'is_err()'
-  lab instructor course grade ../third week-3 --report moodle
+  sed 's/Team A,/&29/; s/Team B,/&27/; s/Team C,/&12/' "$given/moodle.csv" >../imported.csv
+  lab instructor course grade ../third week-3 --roster ../imported.csv --report moodle
   said "changed: Di: 27 of 29 points -> 29 of 29 points"
   expect "week 3 with the fixed test" results-week-3/moodle.csv
   lab instructor course grade handed-in week-2 --seed-key ../seed.key --out ../kept --report canvas

@@ -241,10 +241,10 @@ fn a_grade_that_was_entered_by_hand_is_never_exported_again() {
 }
 
 #[test]
-fn an_old_roster_exports_only_what_has_changed() {
+fn an_old_roster_replaces_no_exported_grade() {
     let class = exported_once("results_old_roster");
     export(&class, &["bo_2_30_22.pdf"], "").has("import this instead: results/canvas-all.csv");
-    assert_eq!(to_import(&class), "2=22");
+    assert_eq!(to_import(&class), "");
     assert_eq!(grades(&class), "1=11 2=22 3=0");
 
     // The instructor imported the first file, but not the second.
@@ -391,7 +391,7 @@ fn moodle_gets_dates_that_it_can_read_and_zeros_that_it_stores() {
     };
     let export_rows = |files: &[&str]| {
         export(&class, files, "--report moodle");
-        let text = class.copy.read("results/moodle.csv");
+        let text = class.copy.read("results/moodle-all.csv");
         Vec::from_iter(text.lines().skip(1).map(str::to_string))
     };
 

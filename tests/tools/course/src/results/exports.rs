@@ -3,8 +3,8 @@
 //! We only see the gradebook through the roster, and never learn whether a file was imported. A
 //! roster that was saved after the one that the last export used is *fresh*, and we take it at its
 //! word. A copy of an export that we've seen is as old as that export. Any other roster can't show
-//! what happened since, so we then don't repeat a grade: the instructor may have imported it, and
-//! changed it by hand.
+//! what happened since, so we then don't repeat or replace a grade: the instructor may have
+//! imported it, and changed it by hand.
 
 use super::Course;
 use super::gradebook::{self, shows_grade};
@@ -51,10 +51,8 @@ pub enum Action {
     /// The gradebook has this entry, which may have been entered by hand.
     Keep(String),
     Export,
-    /// The grade replaces one that we exported after the roster was saved.
-    Replace,
-    /// We exported the grade after the roster was saved, so it's only needed if that file was
-    /// never imported.
+    /// We exported a grade after the roster was saved, so this one is only safe to import if that
+    /// file never was.
     Repeat,
 }
 
@@ -85,8 +83,7 @@ impl History {
         }
         match last {
             Some(last) if last == grade && shows(&grade) => Action::Nothing,
-            Some(last) if last == grade && !is_fresh => Action::Repeat,
-            Some(_) if !is_fresh => Action::Replace,
+            Some(_) if !is_fresh => Action::Repeat,
             _ => Action::Export,
         }
     }
@@ -169,7 +166,7 @@ impl Course {
 
 #[cfg(test)]
 mod tests {
-    use super::Action::{Export, Keep, Nothing, Repeat, Replace};
+    use super::Action::{Export, Keep, Nothing, Repeat};
     use super::*;
     use std::time::Duration;
 
@@ -207,7 +204,7 @@ mod tests {
 
         // The first roster is used again.
         assert_eq!(after(&[first, first]), Repeat);
-        assert_eq!(after(&[first, (2, "10", 20.0), (1, "", 30.0)]), Replace);
+        assert_eq!(after(&[first, (2, "10", 20.0), (1, "", 30.0)]), Repeat);
 
         // The instructor clears an entry to get our grade back.
         assert_eq!(after(&[first, (2, "5", 10.0), (3, "", 10.0)]), Export);

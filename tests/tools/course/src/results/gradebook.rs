@@ -13,7 +13,7 @@ use super::table::escape_formulas;
 use crate::options::{Output, ReportKind};
 use crate::roster::{self, Roster};
 use crate::submissions::Identity;
-use crate::text::{folded, listed};
+use crate::text::folded;
 use lab::error::Error;
 use lab_core::workbook::points::Points;
 use std::collections::BTreeSet;
@@ -476,7 +476,6 @@ fn build(
             .collect(),
         ..Gradebook::default()
     };
-    let mut replaced = Vec::new();
     for record in grades.records {
         let student = &record.student;
         let mut leave_out = |reason: &str| book.untouched.push(format!("{student} ({reason})"));
@@ -518,19 +517,7 @@ fn build(
             )),
             Action::Export => book.rows.push(row),
             Action::Repeat => book.repeated_rows.push(row),
-            Action::Replace => {
-                replaced.push(student);
-                book.rows.push(row);
-            }
         }
-    }
-
-    if !replaced.is_empty() {
-        book.warnings.push(format!(
-            "the file replaces the grades that were exported for {}. If you've changed one of them \
-             by hand, export the roster again and repeat this run before you import",
-            listed(&replaced)
-        ));
     }
     book
 }

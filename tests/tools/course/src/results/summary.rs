@@ -178,7 +178,8 @@ fn write_gradebook(book: &Gradebook, path: &Path, path_of_all: &Path) -> Result<
     if !book.repeated_rows.is_empty() {
         write(path_of_all, &[&book.rows[..], &book.repeated_rows].concat())?;
         style::put(&format!(
-            "  without {} that an earlier run exported\n\
+            "  without {} that an earlier run exported, because the roster is older than that \
+             run. To update a grade, pass a fresh export as --roster\n\
              if you haven't imported that run's file, import this instead: {}\n",
             style::count(book.repeated_rows.len(), "grade"),
             path_of_all.display()
