@@ -328,6 +328,9 @@ fn a_step_runs_a_borrowed_test_once_its_own_pass() {
     copy.lab("test toy zero_adds_nothing")
         .ends_with(0)
         .has("1 test: 1 passed\n");
+    // The other tests haven't seen this version yet.
+    copy.lab("list").has("current  1  toy 1");
+    copy.lab("test").ends_with(0);
     copy.lab("list").has("1 of 1 steps done");
 
     // The full course's stage doesn't borrow.
