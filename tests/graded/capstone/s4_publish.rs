@@ -304,6 +304,7 @@ pub fn finished_work_is_not_repeated() {
             });
         });
         small_theater().at_any_calls(t, &[Fault::Late(SETTLE)], note_progress_too_late);
+        small_theater().at_any_calls(t, &[Fault::Late(3 * SETTLE)], overtake_own_write);
     });
 }
 
@@ -320,6 +321,18 @@ fn note_progress_too_late(run: &mut Run, trap: Trap) {
         run.crash(shop(2));
         run.restart(shop(2));
     });
+}
+
+/// Shop 1 carries on after one of its writes fails, and finishes more work. That write arrives
+/// while shop 1 is down, so the shop can't repair its progress before it reads it back.
+fn overtake_own_write(run: &mut Run, trap: Trap) {
+    fail_within_a_batch(run, Calls::WritesTo(Service::Store), trap, ms(0));
+    expect(run, shop(1), &buy("cy-1", HAMLET, 2), Answer::Done);
+    run.run_for(SETTLE);
+    small_theater().settle(run);
+    run.crash(shop(1));
+    until_arrived(run);
+    expect_no_work(run, ms(1_500), |run| run.restart(shop(1)));
 }
 
 /// Checks that no process publishes or calls the ledger during `restart`, or for `time` afterward.

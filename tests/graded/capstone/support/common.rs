@@ -13,8 +13,6 @@
 //! - **Longer delays.** The tests that count how often the lists read the store never delay the
 //!   store by more than 200 ms. The test with a new buyer only makes the shop wait one second for
 //!   the account to appear.
-//! - **A separate log offset for each process.** A late write could move a stored offset backward.
-//!   The tests only check for that if the processes share one offset.
 
 // Each stage uses only a part of this.
 #![allow(dead_code)]

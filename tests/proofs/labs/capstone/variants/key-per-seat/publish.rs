@@ -3,7 +3,7 @@
 use crate::Shop;
 use crate::sell::State;
 use services::shop::{Ticket, accounts, from_json, to_json};
-use services::{Offset, Posted};
+use services::{Offset, Posted, Result};
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -42,10 +42,22 @@ impl Shop {
                     break;
                 }
                 next = record.offset + 1;
-                let text = next.to_string();
-                let _ = self.retry(|| services.store.put(&key, &text)).await;
+                let _ = self.retry(|| self.raise_offset(&key, next)).await;
             }
             sleep(ROUND).await;
+        }
+    }
+
+    /// Uses a swap even though no other process writes `key`, because one of our own writes can
+    /// arrive late.
+    async fn raise_offset(&self, key: &str, next: Offset) -> Result<()> {
+        let store = &self.services.store;
+        loop {
+            let stored = store.get(key).await?;
+            let offset: Offset = stored.as_deref().map_or(0, from_json);
+            if offset >= next || store.swap(key, stored.as_deref(), &to_json(&next)).await? {
+                return Ok(());
+            }
         }
     }
 }
