@@ -31,6 +31,8 @@ const PROMISES: (AtMostOnce, Linearizable<Texts>, Progress) =
 
 /// Long enough for several changes of the leader.
 const FAULTS_FOR: Duration = ms(4_000);
+/// How late the chapter allows a message to be.
+const MAX_DELAY: Duration = ms(1_000);
 const KEYS: [Key; 3] = [0, 1, 2];
 /// In a value, each letter shows which client has appended it.
 const LETTERS: [&str; 3] =
@@ -140,10 +142,10 @@ fn comebacks<N: Store>() -> Vec<Scenario<N>> {
     [(5, 2, 0.9), (5, 1, 0.9), (5, 1, 0.4), (3, 1, 0.4)].map(of_size).into()
 }
 
-/// A probe reads or appends. A message is at most 1 s late.
+/// A probe reads or appends.
 fn search<N: Store>() -> Search<N> {
     probing(|turn, _| operation(turn, 0, 0.4))
-        .echoes_within(ms(1_000))
+        .echoes_within(MAX_DELAY)
         .to_the_end(0.03)
         .without_encoding()
 }
@@ -151,7 +153,7 @@ fn search<N: Store>() -> Search<N> {
 /// Answers to an earlier term arrive in a later one. These runs ask both sides anyway, so the probe
 /// asks nothing.
 fn old_answers<N: Store>() -> Search<N> {
-    probing(|_, _| None).echoes_within(ms(1_000)).aiming_at_old_answers().without_encoding()
+    probing(|_, _| None).echoes_within(MAX_DELAY).aiming_at_old_answers().without_encoding()
 }
 
 /// Returns scenarios with a long log, and scenarios with many clients.
@@ -220,6 +222,7 @@ pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
     let long = |story: &mut Story<N>| old_backlog(story, &[20, 50, HASTY.len() - 1]);
     let patient = vary(large(&[with_hasty_clients()], vec![Faults::none()]));
     t.stories(&patient, (AtMostOnce, Linearizable(Texts), PATIENT), &[long], 300_000);
+    t.stories(&vary(vec![with_prompted(5)]), PROMISES, &[old_acknowledgments], 150_000);
 }
 
 /// The fourth step.
@@ -547,4 +550,83 @@ fn wait_for_messages<N: Store>(story: &mut Story<N>, sender: Addr, receiver: Add
 
 fn append_once<N: Store>(story: &mut Story<N>, client: u32, server: Addr, key: Key) {
     story.ask(client, server, &|_| Op::Append { id: Id(client, 1), key, letter: '!' });
+}
+
+/// A leader's appends only reach one witness, and a rival takes over. When the first leader
+/// returns, it only reaches one helper, but the witness's old acknowledgments arrive again. If it
+/// counts them, it commits with two of five servers, and the other three can decide differently.
+fn old_acknowledgments<N: Store>(story: &mut Story<N>) {
+    story.keep_messages();
+    let servers = story.nodes();
+    let leader = find_leader(story, &servers);
+    let mut followers = without(&servers, &[leader]);
+    followers.rotate_left(story.draw().below(4) as usize);
+    let [witness, rival, helper, voter] = followers[..] else {
+        panic!("this story needs five servers");
+    };
+    story.wait(ms(10)..ms(60));
+
+    // All the clients have even numbers, so they share a key with the reader.
+    story.begin_episode();
+    story.crash(&[helper, voter]);
+    story.separate(&[rival], &[witness]);
+    story.cut(&[leader], &[rival]);
+    let first_append = story.now();
+    for client in [0, 2, 4] {
+        ask(story, client, leader, 1.0);
+    }
+    elect(story, rival, &[helper, voter]);
+    story.crash(&[helper, voter]);
+
+    // In Raft, an old acknowledgment only does harm if the rival has overwritten the leader's
+    // entries. In Multi-Paxos, the leader has to miss the rival's, and propose its own again.
+    story.begin_episode();
+    if story.draw().chance(0.5) {
+        story.cut(&[rival], &[leader]);
+    }
+    story.wait(ms(10)..ms(15));
+    ask(story, 6, rival, 1.0);
+    story.wait(ms(10)..ms(15));
+    story.crash(&[rival, witness]);
+    story.heal();
+
+    story.begin_episode();
+    elect(story, leader, &[helper, voter]);
+    story.crash(&[voter]);
+    story.wait(ms(10)..ms(15));
+    ask(story, 8, leader, 1.0);
+    story.wait(ms(15)..ms(30));
+    story.repeat(leader, first_append.max(story.now().saturating_sub(MAX_DELAY)), 100);
+    story.wait(ms(10)..ms(15));
+
+    story.begin_episode();
+    let others = [witness, rival, voter];
+    story.separate(&[leader, helper], &others);
+    story.start(&others);
+    find_leader(story, &others);
+
+    // If no client was still waiting, only the first leader's own state shows what it decided.
+    story.begin_episode();
+    story.heal();
+    story.wait(ms(100)..ms(200));
+    story.crash(&followers);
+    elect(story, leader, &followers);
+    find_leader(story, &[leader]);
+}
+
+/// Restarts the crashed `voters` when `candidate` asks for their votes, so that their own timeouts
+/// can't come first. Returns while the last vote is in flight.
+fn elect<N: Store>(story: &mut Story<N>, candidate: Addr, voters: &[Addr]) {
+    // The candidate may still be replying to messages that were in flight.
+    story.wait(ms(10)..ms(15));
+    wait_for_messages(story, candidate, voters[0], 1);
+    story.start(voters);
+
+    // With a pre-vote, the real vote is the second reply.
+    let replies = story.one_of(&[1, 1, 2]);
+    let sent = |story: &Story<N>, voter: &Addr| story.count_sent(*voter, candidate);
+    let totals: Vec<usize> = voters.iter().map(|voter| sent(story, voter) + replies).collect();
+    story.wait_for(ELECTION_TIME, &|story| {
+        voters.iter().zip(&totals).all(|(voter, total)| sent(story, voter) >= *total)
+    });
 }
