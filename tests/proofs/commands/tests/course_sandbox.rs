@@ -294,7 +294,7 @@ fn office_hours_replay_a_failure_in_the_sandbox() {
     class.copy.lab("course grade in week-2").ends_with(0);
 
     let recipe = recipe("grading-a-class", "### Office hours");
-    let script = format!("rm -rf ../ready_office; set +e{recipe}");
+    let script = format!("export CARGO=$PWD/.bin/cargo; rm -rf ../ready_office; set +e{recipe}");
     let said = run(&class.copy, &script, &[]);
     said.has("by Ann, who can read: false");
     assert!(!said.out.contains("can read: true"), "{}", said.out);
