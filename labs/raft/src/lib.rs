@@ -24,21 +24,30 @@
 //! whole cluster. Followers don't serve reads. A snapshot is a single image that has to fit in
 //! memory.
 //!
-//! **Where to look.**
+//! **Where to look.** The lab has two routes, and each has a block at the end of this file. The
+//! block that's off is a comment, and `cargo lab route raft` switches them. Both routes use these
+//! files:
 //!
 //! | file | stage | what it contains |
 //! |---|---|---|
 //! | `entry.rs`, `message.rs`, `op.rs`, `config.rs`, `view.rs` | | provided: the types |
+//! | `kv.rs`, `sessions.rs` | 4, 5 | [`Kv`]: a store whose writes take effect once |
+//! | `kv_op.rs` | | provided: the requests that clients send to the store |
+//!
+//! On the route `whole`, you write all of [`Raft`], starting in `whole.rs`. On the route `guided`,
+//! it's in these files:
+//!
+//! | file | stage | what it contains |
+//! |---|---|---|
 //! | `raft.rs` | | provided: [`Raft`], its state, and which function handles which input |
 //! | `leadership.rs` | | provided: what a server does when it becomes the leader or steps down |
 //! | `watch.rs` | | provided: the reports to the state machine |
-//! | `log.rs` | | provided: [`Log`], the entries in memory |
+//! | `log.rs` | | provided: `Log`, the entries in memory |
 //! | `election.rs` | 1 | terms, votes, timers |
 //! | `replication.rs` | 2 | both sides of AppendEntries, and the commit rule |
 //! | `progress.rs` | | provided: what a leader knows about each follower, batching, pipelining |
 //! | `storage.rs` | 3 | saving the term and vote, the write-ahead log, recovery |
-//! | `kv.rs`, `sessions.rs`, `read_index.rs` | 4 | [`Kv`]: writes that take effect once, and reads |
-//! | `kv_op.rs` | | provided: the requests that clients send to the store |
+//! | `read_index.rs` | 4 | reads that see every finished write |
 //! | `snapshot.rs` | 5 | compaction, InstallSnapshot |
 //! | `membership.rs`, `prevote.rs`, `transfer.rs`, `lease.rs` | 6 | membership changes, a stable leader, cheap reads |
 //! | `learner_election.rs`, `old_snapshots.rs` | | provided: two rare cases that no task needs |
@@ -49,47 +58,61 @@
 //! time from `cx`.
 
 mod config;
-mod election;
 mod entry;
 mod kv;
 mod kv_op;
-mod leadership;
-mod learner_election;
-mod lease;
-mod log;
-mod membership;
 mod message;
-mod old_snapshots;
 mod op;
-mod prevote;
-mod progress;
-mod raft;
-mod read_index;
-mod replication;
 mod sessions;
-mod snapshot;
-mod storage;
-mod transfer;
 mod view;
-mod watch;
 
 pub use config::Config;
 pub use entry::{Command, Entry, Index, Membership, Payload, Term};
 pub use kv::{Kv, KvConfig, PendingRead, State, WaitingWrite, decode, encode};
 pub use kv_op::{ClientId, KvOp, KvRet, KvView, Update, Write};
-pub use lease::Lease;
-pub use log::Log;
-pub use membership::{History, PendingChange};
 pub use message::{
     AppendEntries, AppendResult, Appended, Conflict, InstallSnapshot, Msg, RequestVote,
     SnapshotResult, SnapshotTaken, Vote,
 };
 pub use op::{Change, Op, Refusal, Ret};
+pub use sessions::{Known, Session, Sessions};
+pub use view::{Role, View};
+
+// route: guided
+
+mod election;
+mod leadership;
+mod learner_election;
+mod lease;
+mod log;
+mod membership;
+mod old_snapshots;
+mod prevote;
+mod progress;
+mod raft;
+mod read_index;
+mod replication;
+mod snapshot;
+mod storage;
+mod transfer;
+mod watch;
+
+pub use lease::Lease;
+pub use log::Log;
+pub use membership::{History, PendingChange};
 pub use progress::Progress;
 pub use raft::{Raft, Timer};
 pub use read_index::WaitingRead;
-pub use sessions::{Known, Session, Sessions};
 pub use snapshot::{Incoming, SNAPSHOT_FILE, Sending, Snapshot};
 pub use storage::{LOG_FILE, VOTE_FILE};
 pub use transfer::Handover;
-pub use view::{Role, View};
+
+// route: end
+
+/* route: whole
+
+mod whole;
+
+pub use whole::{Raft, Timer};
+
+route: end */

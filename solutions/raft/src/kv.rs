@@ -6,8 +6,8 @@ use crate::entry::{Command, Index, Term};
 use crate::kv_op::{KvOp, KvRet, KvView, Update, Write};
 use crate::message::Msg;
 use crate::op::{Op, Ret};
-use crate::raft::{Raft, Timer};
 use crate::sessions::{Known, Sessions};
+use crate::{Raft, Timer};
 use node::{Addr, Answer, Ctx, LocalTime, Node, OpId, Role};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -372,7 +372,7 @@ pub fn decode<T: for<'de> Deserialize<'de>>(bytes: &Command) -> T {
     postcard::from_bytes(bytes.bytes()).unwrap_or_else(|why| {
         panic!(
             "an entry or a snapshot's image is not in this store's format ({why}). If you are \
-             writing the lab, see task 5.3: an image must be complete and come from one snapshot. \
+             writing the lab, check that an image is complete and comes from one snapshot. \
              Otherwise, start the server with data from its own cluster"
         )
     })
