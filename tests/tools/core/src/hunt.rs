@@ -18,6 +18,7 @@ use crate::workbook::manifest::{self, Catalogue, Lab};
 use crate::workbook::progress::Progress;
 use crate::workbook::{Workbook, durable};
 use lab::error::Error;
+use lab::route::Route;
 use serde::Deserialize;
 use std::fs;
 use std::path::Path;
@@ -146,7 +147,7 @@ impl Hunt {
 
     /// Creates the learner's copy if necessary, and returns a workbook whose only lab is that copy.
     pub fn enter(self, workbook: &Workbook) -> Result<Workbook, Error> {
-        let lab = manifest::read_lab(&workbook.graded_folder(&self.lab).join("lab.toml"))?;
+        let lab = workbook.read_lab(&self.lab, Route::Guided)?;
         let lab = lab.for_hunt(&self);
         folder::prepare(workbook, &self, &lab)?;
         Ok(Workbook {

@@ -29,6 +29,8 @@ use hint_rules::HintRules;
 use hunt_layout::Hunt;
 use lab::error::Error;
 use lab::root;
+use lab::route::Route;
+use lab::skeleton::{self, Sources};
 use manifest::{Catalogue, Lab, Stage, Step};
 use stage_set::StageSet;
 use std::path::{Path, PathBuf};
@@ -110,6 +112,28 @@ impl Workbook {
             hunt: None,
             steps: Vec::new(),
         })
+    }
+
+    /// Adapts each lab to the route that's on in the learner's code. Until then, all labs describe
+    /// their guided route.
+    pub fn on_learners_routes(mut self) -> Workbook {
+        for lab in self.labs.iter_mut().filter(|lab| lab.has_routes()) {
+            lab.take_route(Route::in_package(&self.root.join("labs").join(&lab.name)));
+        }
+        self
+    }
+
+    /// Reads a lab's manifest again, without any adaptation, and adapts it to `route`.
+    pub fn read_lab(&self, name: &str, route: Route) -> Result<Lab, Error> {
+        let mut lab = manifest::read_lab(&self.graded_folder(name).join("lab.toml"))?;
+        lab.take_route(route);
+        Ok(lab)
+    }
+
+    /// Reads our solution for the lab's route, with its markers.
+    pub fn reference(&self, lab: &Lab) -> Result<Sources, Error> {
+        let sources = skeleton::read_sources(&self.solution_folder(&lab.name))?;
+        Ok(lab.route.select(sources))
     }
 
     /// Returns the lab with exactly this name. For what a user typed, use [`crate::names`].

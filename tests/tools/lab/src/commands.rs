@@ -189,6 +189,15 @@ pub static COMMANDS: &[Command] = &[
         options: &[],
     },
     Command {
+        name: "route",
+        words: "LAB [ROUTE]",
+        program: Program::Learn,
+        summary: "write a whole lab from an empty file, or go back",
+        details: "ROUTE is `guided` or `whole`. Both have the same tests, and each keeps its own \
+                  code and points.\nExample: cargo lab route raft whole",
+        options: &[],
+    },
+    Command {
         name: "hint",
         words: "[LAB STAGE]",
         program: Program::Learn,

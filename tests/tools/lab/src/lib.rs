@@ -40,6 +40,7 @@ pub mod portable;
 pub mod position;
 mod program;
 pub mod root;
+pub mod route;
 pub mod rust_text;
 pub mod sha256;
 pub mod skeleton;

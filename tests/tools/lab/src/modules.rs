@@ -9,7 +9,7 @@ use crate::skeleton::Sources;
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
-const LIBRARY: &str = "src/lib.rs";
+pub const LIBRARY: &str = "src/lib.rs";
 
 struct Module {
     file: PathBuf,
@@ -70,6 +70,13 @@ pub fn compiled(mut sources: Sources) -> Sources {
         sources.retain(|path, _| search.reached.contains(path));
     }
     sources
+}
+
+/// Returns true if `path` is the file `module`, or belongs to one of its submodules. For example,
+/// `src/whole/log.rs` is within `src/whole.rs`.
+pub fn is_within(path: &Path, module: impl AsRef<Path>) -> bool {
+    let directory = module.as_ref().with_extension("");
+    path.with_extension("").starts_with(directory)
 }
 
 /// Returns the lines of the library that refer to other files. A `mod` appears twice, because its
@@ -310,7 +317,7 @@ mod tests {
             .collect();
         assert!(!labs.is_empty());
         for lab in labs {
-            let all = skeleton::derive(&lab).unwrap();
+            let all = crate::route::Route::Guided.select(skeleton::derive(&lab).unwrap());
             for inclusion in inclusions(&all) {
                 assert!(inclusion.target.unwrap().starts_with("src"));
             }

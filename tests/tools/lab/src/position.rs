@@ -4,6 +4,7 @@
 //! because the result is only displayed. The other tools parse the same files properly, and report
 //! any damage.
 
+use crate::route::Route;
 use std::fs;
 use std::path::Path;
 
@@ -42,10 +43,17 @@ impl Position {
         let (_, slug) = (1..)
             .zip(toml_values(&manifest, "slug"))
             .find(|(number, _)| *number == stage)?;
+
+        // A stage that's the same on both routes only has its chapter.
+        let route = Route::in_package(&root.join("labs").join(lab));
+        let page_on = |route: Route| format!("{lab}/{}", route.page(stage, slug));
+        let page = Some(page_on(route))
+            .filter(|page| root.join(format!("book/src/{page}.md")).is_file())
+            .unwrap_or_else(|| page_on(Route::Guided));
         Some(Position {
             lab: lab.to_string(),
             stage,
-            page: format!("{lab}/{stage}-{slug}"),
+            page,
         })
     }
 

@@ -180,6 +180,23 @@ impl Goto {
     }
 }
 
+pub struct Route {
+    pub lab: String,
+    /// `None` only shows the current route.
+    pub route: Option<lab::route::Route>,
+}
+
+impl Route {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
+        line.at_most(2)?;
+        let route = line.word(1).map(|word| word.parse()).transpose();
+        Ok(Route {
+            lab: require_lab(line, "raft whole")?,
+            route: route.map_err(Error::Usage)?,
+        })
+    }
+}
+
 pub struct Hint {
     /// The lab and the stage, or `None` for the current stage.
     pub stage: Option<(String, String)>,

@@ -107,7 +107,7 @@ pub fn solution(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
         }
     }
 
-    if !view.is_excerpt() {
+    if !view.is_excerpt() && view.part.can_be_taken() {
         print_wrapped(&format!(
             "\nThis is only one way to solve it. To use it, run `cargo lab solution {} --write`, \
              which backs up your code first.\n",
@@ -229,6 +229,7 @@ impl<'w> View<'w> {
     fn needs_file(&self, path: &Path) -> bool {
         let stages = self.part.lab.stages_of(path);
         stages.into_iter().any(|stage| self.shows_stage(stage))
+            || self.shown.iter().any(|stage| stage.is_solved_in(path))
     }
 
     /// Returns true if our file can only be shown whole, which would give away a hidden stage.

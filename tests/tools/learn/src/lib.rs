@@ -26,6 +26,7 @@ mod part;
 mod real;
 mod replay;
 mod reset;
+mod route;
 mod shop;
 mod short;
 mod take;
@@ -52,7 +53,7 @@ use lab_core::workbook::Workbook;
 
 /// Runs a command, and returns its exit code.
 pub fn run(line: &CommandLine) -> Result<u8, Error> {
-    let full_workbook = Workbook::open()?;
+    let full_workbook = Workbook::open()?.on_learners_routes();
     if let Some(hunt) = hunt::target_of(&full_workbook, line)? {
         return hunt::redirect(&full_workbook, hunt, line);
     }
@@ -81,6 +82,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
             list::next(workbook).map(success)
         }
         "goto" => list::goto(workbook, &line.read(args::Goto::parse)?).map(success),
+        "route" => route::command(workbook, &line.read(args::Route::parse)?).map(success),
         "test" => test_command::test(workbook, &line.read(args::Test::parse)?).map(code),
         "hint" => hint::command(workbook, &line.read(args::Hint::parse)?).map(success),
         "replay" => replay::replay(workbook, &line.read(args::Replay::parse)?).map(code),

@@ -1,11 +1,12 @@
 //! `list` shows the labs and the learner's progress, and `next` and `goto` change the current
 //! stage.
 
-use crate::args;
 use crate::hunt::overview;
 use crate::short::texts;
 use crate::untested::Untested;
+use crate::{args, route};
 use lab::error::Error;
+use lab::route::Route;
 use lab::style::{self, Color, paint};
 use lab_core::report::readable::print_wrapped;
 use lab_core::workbook::Workbook;
@@ -54,7 +55,11 @@ pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Resul
         }
 
         let gap = if expanded.is_none() { "\n" } else { "" };
-        style::put(&format!("{gap}  {name} {}\n", lab.long_title()));
+        let route = match lab.route {
+            Route::Guided => "",
+            Route::Whole => " · whole route",
+        };
+        style::put(&format!("{gap}  {name} {}{route}\n", lab.long_title()));
         for stage in contents::stages_in_order(&workbook.labs, lab) {
             let is_current =
                 lab.name == current_lab.name && stage.number() == current_stage.number();
@@ -172,15 +177,25 @@ pub fn goto(workbook: &Workbook, args: &args::Goto) -> Result<(), Error> {
     let progress = standing::load(workbook)?;
     let stage = match &args.stage {
         Some(word) => workbook.stage(lab, word)?,
-        None => lab
-            .stages
-            .iter()
-            .find(|stage| !progress.is_done(&lab.name, stage))
-            .or(lab.stages.first())
-            .ok_or_else(|| Error::Usage(format!("the lab `{name}` has no stages yet")))?,
+        None => first_unfinished(&progress, lab)?,
     };
     print_wrapped(&format!("{}\n", set_current(workbook, lab, stage)?));
+
+    let is_new_to_lab = !progress.has_record(name, 1) && workbook.steps.is_empty();
+    if is_new_to_lab && lab.route == Route::Guided {
+        print_wrapped(&route::offer(workbook, lab).unwrap_or_default());
+    }
     Ok(())
+}
+
+/// Returns the lab's first stage that isn't done, or its first stage if they all are.
+pub fn first_unfinished<'l>(progress: &Progress, lab: &'l Lab) -> Result<&'l Stage, Error> {
+    let name = &lab.name;
+    lab.stages
+        .iter()
+        .find(|stage| !progress.is_done(name, stage))
+        .or(lab.stages.first())
+        .ok_or_else(|| Error::Usage(format!("the lab `{name}` has no stages yet")))
 }
 
 /// Saves `stage` as the current one, and returns a line that says where to find it.

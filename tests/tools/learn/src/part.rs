@@ -8,6 +8,7 @@ pub mod reference;
 
 use crate::args;
 use lab::error::Error;
+use lab::route::Route;
 use lab::{notes, style};
 use lab_core::names::{self, Named};
 use lab_core::report::readable::{print_wrapped, wrap_to_terminal};
@@ -91,6 +92,12 @@ impl<'w> Part<'w> {
 
     pub fn is_whole_lab(&self) -> bool {
         self.stages.is_none()
+    }
+
+    /// Returns false for stages of the whole route, where our design only works in one piece.
+    pub fn can_be_taken(&self) -> bool {
+        let is_guided = |stage: &&Stage| stage.route == Route::Guided;
+        self.is_whole_lab() || self.task.is_some() || self.stages().iter().all(is_guided)
     }
 
     pub fn has_stage(&self, number: u32) -> bool {

@@ -10,8 +10,8 @@ use crate::{args, short};
 use lab::error::Error;
 use lab::portable::slashed;
 use lab::skeleton::{self, Sources};
-use lab::style;
-use lab_core::source::{backup, learner_sources};
+use lab::{modules, style};
+use lab_core::source::backup;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::{self, lock_file};
 use lab_core::workbook::manifest::{Lab, Stage};
@@ -31,11 +31,10 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
     };
 
     let name = args.lab.as_str();
-    let skeletons = skeleton::derive(&workbook.solution_folder(name))?;
+    let starter = skeleton::derive(&workbook.solution_folder(name))?;
+    let skeletons = part.lab.route.select(starter);
     if part.is_whole_lab() {
-        let files = learner_sources::to_files(&skeletons);
-        let remove_others = true;
-        backup::replace(workbook, name, &files, remove_others)?;
+        backup::replace_route(workbook, part.lab, &skeletons)?;
         merge_base::remove(&workbook.root, name)?;
         if !workbook.lab_folder(name).join("Cargo.toml").exists() {
             restore_manifest(workbook, part.lab)?;
@@ -53,6 +52,9 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
 
     let summary = match part.task {
         Some(_) => format!("reset {}", part.title()),
+        None if part.is_whole_lab() && !is_lent && part.lab.has_routes() => {
+            format!("reset the {} route of {name}", part.lab.route)
+        }
         None if part.is_whole_lab() && !is_lent => {
             format!("reset labs/{name}/src to the starter code")
         }
@@ -145,6 +147,12 @@ fn reset_whole_files(
             skeletons.get(&path).map_or("", String::as_str)
         } else if let Some(text) = snapshot.get(&path) {
             restored_to = format!("your code from when you first passed stage {previous}");
+            // The learner may have split the file into submodules.
+            for (other, text) in &snapshot {
+                if *other != path && modules::is_within(other, &path) {
+                    change.replace_file(other, text)?;
+                }
+            }
             text
         } else if let Some(text) = reference.after_stage(previous, &path) {
             restored_to = format!("our solution to stage {previous}");

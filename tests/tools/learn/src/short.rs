@@ -16,6 +16,7 @@ use crate::untested::{Untested, has_no_todo};
 use crate::{args, list, part};
 use lab::error::Error;
 use lab::portable::slashed;
+use lab::route::Route;
 use lab::skeleton::{self, Sources};
 use lab::{notes, style};
 use lab_core::report::readable::print_wrapped;
@@ -80,6 +81,13 @@ fn require_steps(workbook: &Workbook) -> Result<Vec<Step>, Error> {
 /// for each lab that now mixes our code with a task that we would have lent.
 pub fn begin(workbook: &Workbook) -> Result<String, Error> {
     let steps = require_steps(workbook)?;
+    if let Some(lab) = workbook.labs.iter().find(|lab| lab.route == Route::Whole) {
+        return Err(Error::Usage(format!(
+            "the short course only has the guided route: run `cargo lab route {} guided` first",
+            lab.name
+        )));
+    }
+
     let mut notices = String::new();
     let mut has_lent = false;
     for lab in &workbook.labs {

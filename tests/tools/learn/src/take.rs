@@ -7,6 +7,7 @@ use crate::part::reference::{self, Reference};
 use crate::part::{Part, confirm};
 use lab::error::Error;
 use lab::portable::slashed;
+use lab::route::Route;
 use lab::style;
 use lab_core::report::readable::print_wrapped;
 use lab_core::source::{backup, learner_sources};
@@ -21,6 +22,17 @@ pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     let Some(part) = Part::select(workbook, args)? else {
         return Ok(());
     };
+    if !part.can_be_taken() {
+        return Err(Error::Usage(format!(
+            "on this route, the design is yours, so our code for {} wouldn't fit into it. You can \
+             read it with `cargo lab solution {}`, or replace all of your code with `cargo lab \
+             solution {} --write`",
+            part.title(),
+            part.to_args(),
+            part.lab.name
+        )));
+    }
+
     let reference = Reference::read(workbook, part.lab)?;
     // On the short course, the part only covers the learner's tasks, even for a whole lab.
     if part.is_whole_lab() && part.lab.lent.is_empty() {
@@ -97,13 +109,21 @@ fn take_lab(
         .filter(|stage| !progress.is_done(name, stage))
         .count();
 
-    let mut question = format!("Our solution replaces every file in labs/{name}/src.\n");
+    let replaced = if part.lab.has_routes() {
+        format!("the {} route in labs/{name}/src", part.lab.route)
+    } else {
+        format!("labs/{name}/src")
+    };
+    let mut question = format!("Our solution replaces every file in {replaced}.\n");
     if unfinished > 0 {
         question += &format!(
-            "You haven't finished {unfinished} of the {} stages of {name}. To replace less, name a \
-             stage or use --task.\n",
+            "You haven't finished {unfinished} of the {} stages of {name}.",
             stages.len()
         );
+        question += match part.lab.route {
+            Route::Guided => " To replace less, name a stage or use --task.\n",
+            Route::Whole => "\n",
+        };
     }
     question += QUESTION;
     // A script doesn't need `--yes` if the lab is finished.
@@ -112,12 +132,10 @@ fn take_lab(
         return Ok(());
     }
 
-    let files = learner_sources::to_files(&reference.solution(&stages));
-    let remove_others = true;
-    backup::replace(workbook, name, &files, remove_others)?;
+    backup::replace_route(workbook, part.lab, &reference.solution(&stages))?;
     merge_base::remove(&workbook.root, name)?;
     part.mark_taken(workbook)?;
-    style::put(&format!("replaced labs/{name}/src with our solution\n"));
+    style::put(&format!("replaced {replaced} with our solution\n"));
     Ok(())
 }
 
@@ -145,6 +163,13 @@ pub fn solution_offer(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<S
     let name = &lab.name;
     if !workbook.has_reference(name) {
         return Ok(String::new());
+    }
+
+    if stage.route == Route::Whole {
+        return Ok(format!(
+            "\n  Still stuck? See our solution to this stage:\n    cargo lab solution {name} {}\n",
+            stage.number()
+        ));
     }
 
     let reference = Reference::read(workbook, lab)?;

@@ -5,6 +5,7 @@
 use crate::opening;
 use crate::part::finished;
 use lab::error::Error;
+use lab::route::Route;
 use lab::spelling::suggestion;
 use lab::style;
 use lab_core::build::cargo::Built;
@@ -234,7 +235,8 @@ pub fn earlier_stage_advice(
     };
     let mut advice = format!("start with `cargo lab test {name} {number}`");
     // A learner who has never tested that stage has skipped it on purpose.
-    if workbook.has_reference(name) && !progress.has_record(name, number) {
+    let can_be_taken = workbook.has_reference(name) && lab.route == Route::Guided;
+    if can_be_taken && !progress.has_record(name, number) {
         let numbers = missing.iter().map(|stage| stage.number());
         let stages = numbers.fold(StageSet::only(number), StageSet::with);
         advice += &format!(

@@ -3,6 +3,7 @@
 //! Git brings their code along, but not their progress. The sign is a stage that has never been
 //! tested here, even though the `todo!`s of its starter code are gone.
 
+use lab::route::Route;
 use lab::skeleton;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
@@ -48,7 +49,9 @@ impl Untested {
             let reference = workbook.solution_folder(&lab.name);
             let assigned = workbook.assigned(lab);
             let mut previous_is_untested = false;
-            for stage in &lab.stages {
+            // On the whole route, a learner may remove a later stage's `todo!` at any time.
+            let is_telling = |stage: &&Stage| lab.route == Route::Guided || stage.number() == 1;
+            for stage in lab.stages.iter().filter(is_telling) {
                 // A stage that only changes earlier code never had a `todo!`, so it counts if the
                 // stage before it does.
                 let is_untested = !progress.has_record(&lab.name, stage.number())

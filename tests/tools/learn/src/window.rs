@@ -230,7 +230,7 @@ impl<'w> Window<'w> {
             return Ok(());
         }
 
-        self.reload_if_lending_changed(std::slice::from_ref(self.lab))?;
+        self.reload_if_stale(std::slice::from_ref(self.lab))?;
         self.show_header()?;
         self.start_run(scope);
         Ok(())
@@ -383,7 +383,7 @@ impl<'w> Window<'w> {
 
     /// Switches to the stage that `cargo lab goto` or another window has chosen.
     fn on_progress_changed(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
-        if self.reload_if_lending_changed(&self.workbook.labs)? {
+        if self.reload_if_stale(&self.workbook.labs)? {
             return self.switch_to(scope, self.lab, self.stage);
         }
 

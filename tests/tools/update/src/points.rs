@@ -22,7 +22,7 @@ pub struct Score {
 /// Scores each stage with the tests that the workbook has now. Stages in which the learner hasn't
 /// earned anything are left out.
 pub fn read(root: &Path) -> Result<Scores, Error> {
-    let workbook = read_workbook(root)?;
+    let workbook = read_workbook(root)?.on_learners_routes();
     let mut progress = Progress::load(&workbook)?.progress;
     // This only changes our copy of the progress, which isn't saved.
     for stage in progress.labs.values_mut().flat_map(BTreeMap::values_mut) {
@@ -49,7 +49,7 @@ pub fn preserve(root: &Path, scores: &Scores) -> Result<(), Error> {
         return Ok(());
     }
 
-    let workbook = read_workbook(root)?;
+    let workbook = read_workbook(root)?.on_learners_routes();
     Progress::update(&workbook, |progress| {
         for lab in &workbook.labs {
             for stage in &lab.stages {

@@ -35,7 +35,7 @@
   const find = (root, selector) => /** @type {HTMLElement} */ (root.querySelector(selector));
 
   const main = find(document, 'main');
-  const chapter = location.pathname.match(/\/([a-z-]+)\/(\d+)-[^/]*\.html$/);
+  const chapter = location.pathname.match(/\/([a-z-]+)\/(?:whole-)?(\d+)-[^/]*\.html$/);
   /** The stage that this page belongs to, if any. */
   const here = chapter && { lab: chapter[1], stage: +chapter[2] };
   /** The lab's name, if this is its overview page. */

@@ -1,4 +1,4 @@
-//! A scratch workspace for building modified copies of a reference solution.
+//! A scratch workspace for building modified copies of a lab's guided reference solution.
 //!
 //! Each lab gets one in `mutants/<lab>` under the runner's build directory, so it shares compiled
 //! dependencies with the learner's code. From one bug to the next we only rewrite the files that
@@ -13,6 +13,7 @@ use crate::workbook::generated::lock_file::copy_lock;
 use crate::workbook::tables::{make_paths_absolute, read_table, set};
 use crate::workbook::{Workbook, durable};
 use lab::error::Error;
+use lab::route::{self, Route};
 use lab::skeleton::{self, Sources};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -54,7 +55,7 @@ impl Scratch {
             lab: lab.to_string(),
             root: workbook.root.clone(),
             compiler_limits: workbook.lab(lab)?.compiler_limits(),
-            sources: skeleton::read_sources(&solution)?,
+            sources: Route::Guided.select(skeleton::read_sources(&solution)?),
             solution_dir: solution.clone(),
             workspace,
             _lock: lock,
@@ -82,7 +83,7 @@ impl Scratch {
 
     /// Overlays `files` on the reference, so that another solution takes its place.
     pub fn with_files(mut self, files: Sources) -> Scratch {
-        self.sources.extend(files);
+        self.sources = route::overlay(&self.sources, files);
         self
     }
 

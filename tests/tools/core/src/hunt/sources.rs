@@ -1,4 +1,4 @@
-//! Derives a hunt's code from the reference solution.
+//! Derives a hunt's code from the guided route's reference solution.
 //!
 //! We apply the bug, turn the later stages back into `todo!`s, and remove the comments, debug
 //! assertions and task numbers that could give the bug away. Every file gets the same treatment, so
@@ -8,31 +8,33 @@ use super::{Hunt, task_labels};
 use crate::source::later_stages;
 use crate::text::remarks::without_remarks;
 use crate::workbook::Workbook;
+use crate::workbook::manifest::Lab;
 use lab::error::Error;
 use lab::markers;
-use lab::skeleton::{self, Sources};
+use lab::route::Route;
+use lab::skeleton::Sources;
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// Returns the code that the learner gets, before it's [`formatted`].
 pub fn with_bug(workbook: &Workbook, hunt: &Hunt) -> Result<Sources, Error> {
-    let mut sources = skeleton::read_sources(&workbook.solution_folder(&hunt.lab))?;
+    let lab = workbook.read_lab(&hunt.lab, Route::Guided)?;
+    let mut sources = workbook.reference(&lab)?;
     hunt.bug
         .patch
         .apply(&mut sources)
         .map_err(|reason| page_error(hunt, reason))?;
-    remove_spoilers(workbook, hunt, &sources)
+    remove_spoilers(&lab, hunt, &sources)
 }
 
 /// Returns the hunt's code without the bug.
 pub fn fixed(workbook: &Workbook, hunt: &Hunt) -> Result<Sources, Error> {
-    let reference = skeleton::read_sources(&workbook.solution_folder(&hunt.lab))?;
-    remove_spoilers(workbook, hunt, &reference)
+    let lab = workbook.read_lab(&hunt.lab, Route::Guided)?;
+    remove_spoilers(&lab, hunt, &workbook.reference(&lab)?)
 }
 
-fn remove_spoilers(workbook: &Workbook, hunt: &Hunt, solution: &Sources) -> Result<Sources, Error> {
-    let lab = workbook.lab(&hunt.lab)?;
+fn remove_spoilers(lab: &Lab, hunt: &Hunt, solution: &Sources) -> Result<Sources, Error> {
     if let Some(path) = later_stages::inseparable(solution, lab, hunt.last_stage) {
         let path = path.display();
         let reason = format!("{path} also solves a later stage: raise the hunt's `last_stage`");

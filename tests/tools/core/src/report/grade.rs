@@ -217,6 +217,7 @@ fn grade_lab(
 
     Ok(LabResult {
         lab: lab.name.clone(),
+        route: lab.has_routes().then(|| lab.route.to_string()),
         points: results.iter().map(|stage| stage.points).sum(),
         max: results.iter().map(|stage| stage.max).sum(),
         stages: results,
@@ -280,6 +281,9 @@ fn build(
 fn text_report(report: &Report) -> String {
     let mut text = String::from("\n");
     for lab in &report.labs {
+        if let Some(route) = &lab.route {
+            text.push_str(&format!("  {}, on the {route} route:\n", lab.lab));
+        }
         for stage in &lab.stages {
             let hints = match percent_after_hints(stage.hints_used) {
                 100 => String::new(),

@@ -95,10 +95,21 @@ pub const MAX_EVENTS: usize = 15_000;
 
 /// Picks the best failure to replay, and returns it with its stage. We prefer a failed check or a
 /// panic, then a test that has a trace, then an earlier stage, and then a simpler run.
+///
+/// On the whole route, only the first unfinished task counts, because the tests of later tasks are
+/// expected to fail.
 pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
-    let tests = results
-        .iter()
-        .flat_map(|stage| stage.all().map(move |test| (stage.stage, test)));
+    let tests = results.iter().flat_map(|stage| {
+        let open_task = stage
+            .all()
+            .filter(|test| test.verdict != Verdict::Passed)
+            .map(|test| test.task_index)
+            .min();
+        stage
+            .all()
+            .filter(move |test| Some(test.task_index) == open_task)
+            .map(|test| (stage.stage, test))
+    });
     let has_failed = |test: &TestResult| {
         !test.did_not_run() && !matches!(test.verdict, Verdict::Passed | Verdict::Todo)
     };

@@ -316,6 +316,7 @@ fn blank_result(test: &Test, max: Points, verdict: Verdict, message: String) -> 
         title: test.title.clone(),
         step_title: test.step_title.clone(),
         is_extra: test.extra.is_some(),
+        task_index: test.task_index,
         ..TestResult::blank(&test.name, &test.invariant, max, verdict, message)
     }
 }

@@ -2,8 +2,10 @@
 
 use crate::source::learner_sources::{self, Files};
 use crate::workbook::Workbook;
+use crate::workbook::manifest::Lab;
 use lab::error::Error;
-use lab::style;
+use lab::skeleton::{self, Sources};
+use lab::{modules, style};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -21,6 +23,25 @@ pub fn replace(
     // Print the backup's location first. If the disk fills up, the backup is all that's left.
     create_and_report(workbook, lab, &package)?;
     learner_sources::write(&package, files, remove_others)
+}
+
+/// Backs up the lab's `src`, and then makes `sources` the only code of its route. The learner's
+/// work on the other route stays.
+pub fn replace_route(workbook: &Workbook, lab: &Lab, sources: &Sources) -> Result<(), Error> {
+    let package = workbook.lab_folder(&lab.name);
+    let starter = skeleton::derive(&workbook.solution_folder(&lab.name))?;
+    let others = lab.route.other().own_files(&starter);
+
+    let mut files = learner_sources::to_files(sources);
+    for path in learner_sources::with_unused_texts(&package).into_keys() {
+        if others.iter().any(|other| modules::is_within(&path, other)) {
+            let file = package.join(&path);
+            files.insert(path, fs::read(&file).map_err(Error::file("read", &file))?);
+        }
+    }
+
+    let remove_others = true;
+    replace(workbook, &lab.name, &files, remove_others)
 }
 
 /// Backs up the package's `src` under `name`, and prints where the backup is.

@@ -113,9 +113,8 @@ impl<'a> Violations<'a> {
 
     fn affects(&self, violation: &Violation, stage: &Stage) -> bool {
         let owns_file = |owner: &&Stage| {
-            let module = violation.file.with_extension("");
             let mut files = owner.files.iter();
-            files.any(|file| module.starts_with(Path::new(file).with_extension("")))
+            files.any(|file| modules::is_within(&violation.file, file))
         };
         let owners = self.lab.stages.iter().filter(owns_file);
         let owners: Vec<u32> = owners.map(Stage::number).collect();

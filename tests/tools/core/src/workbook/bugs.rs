@@ -68,12 +68,13 @@ pub enum Change {
 impl Variant {
     /// Returns the variant's complete sources, or the reason why its diff doesn't apply.
     pub fn sources(&self, reference: &Sources) -> Result<Sources, String> {
-        let mut sources = reference.clone();
         match &self.change {
-            Change::Diff(patch) => patch.apply(&mut sources)?,
-            Change::Files(files) => sources.extend(files.clone()),
+            Change::Diff(patch) => {
+                let mut sources = reference.clone();
+                patch.apply(&mut sources).map(|()| sources)
+            }
+            Change::Files(files) => Ok(lab::route::overlay(reference, files.clone())),
         }
-        Ok(sources)
     }
 }
 

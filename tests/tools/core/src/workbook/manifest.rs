@@ -5,10 +5,12 @@
 
 mod for_hunt;
 mod for_short;
+mod for_whole;
 mod step;
 mod validation;
 
 pub use for_short::{Extra, LEAVE};
+pub use for_whole::{WHOLE_INTRODUCTION, WholeStage};
 pub use step::{Borrowed, Step, own_tasks};
 
 use crate::limits::Limits;
@@ -19,6 +21,7 @@ use crate::workbook::limits_table::LimitsTable;
 use crate::workbook::points::Points;
 use crate::workbook::verdict::as_name;
 use lab::error::Error;
+use lab::route::Route;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -36,7 +39,8 @@ pub struct Catalogue {
     pub assignments: Assignments,
 }
 
-/// The contents of a `lab.toml`. A bug hunt and the short course adapt them after they're read.
+/// The contents of a `lab.toml`. A bug hunt, the short course and the learner's route adapt them
+/// after they're read.
 #[derive(Debug, Deserialize)]
 pub struct Lab {
     #[serde(rename = "lab")]
@@ -89,6 +93,9 @@ pub struct Lab {
     /// On the short course, the tasks that have our code. They're removed from [`Stage::tasks`].
     #[serde(skip)]
     pub lent: BTreeSet<String>,
+    /// The route that the stages describe. See [`Lab::take_route`].
+    #[serde(skip)]
+    pub route: Route,
 }
 
 /// An external program that's needed to try the lab against the real system.
@@ -154,6 +161,11 @@ pub struct Stage {
     /// Bonus tests, which count once all the others pass. Each earns a star instead of points.
     #[serde(default)]
     pub stars: Vec<Test>,
+    /// What's different on the whole route, if anything.
+    pub whole: Option<WholeStage>,
+    /// The route that the other fields describe. It stays guided if `whole` is `None`.
+    #[serde(skip)]
+    pub route: Route,
     /// Whether some of its tasks are in [`Lab::lent`].
     #[serde(skip)]
     pub has_lent_tasks: bool,
@@ -178,6 +190,9 @@ pub struct Test {
     /// The task that makes this test pass. `cargo lab` needs this if the task has no `todo!`.
     #[serde(default)]
     pub task: Option<String>,
+    /// On the whole route, the position of `task` in its stage. Otherwise 0.
+    #[serde(skip)]
+    pub task_index: usize,
     /// The test's weight in its stage. [`Stage::test_points`] says what it's actually worth.
     points: Option<Points>,
     pub kind: Kind,
@@ -233,6 +248,7 @@ impl Test {
             aliases: Vec::new(),
             invariant: String::new(),
             task: None,
+            task_index: 0,
             points: None,
             kind: Kind::Scripted,
             fault_free: false,

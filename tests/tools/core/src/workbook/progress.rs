@@ -14,6 +14,7 @@ use crate::workbook::points::Points;
 use crate::workbook::results;
 use crate::workbook::verdict::{StageResult, percent_after_hints};
 use lab::error::Error;
+use lab::route::Route;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs;
@@ -36,9 +37,12 @@ pub struct Progress {
     pub labs: ProgressByLab,
     /// Progress in stages where the short course filled in (*lent*) some of our code. It's separate
     /// so that it doesn't count for points. While a stage has lent tasks, its two records trade
-    /// places in memory (see [`Progress::swap_short_course`]).
+    /// places in memory (see [`Progress::swap`]).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     short: ProgressByLab,
+    /// Progress on the whole route, which trades places with `labs` while that route is on.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    whole: ProgressByLab,
 }
 
 /// Records by lab name, and then by stage number.
@@ -81,7 +85,7 @@ impl Progress {
             (ReadOutcome::Missing, false) => Progress::fresh(),
             _ => return Progress::update(workbook, |_| ()),
         };
-        progress.swap_short_course(workbook);
+        progress.swap(workbook);
         Ok(Loaded {
             progress,
             warning: None,
@@ -96,28 +100,33 @@ impl Progress {
         let dir = workbook.own_folder();
         let _lock = durable::lock(&dir)?;
         let mut loaded = load_locked(workbook)?;
-        loaded.progress.swap_short_course(workbook);
+        loaded.progress.swap(workbook);
 
         let before = loaded.progress.clone();
         change(&mut loaded.progress);
         if loaded.progress != before || loaded.warning.is_some() {
             let mut stored = loaded.progress.clone();
-            stored.swap_short_course(workbook);
+            stored.swap(workbook);
             save_locked(&dir, &stored)?;
         }
         Ok(loaded)
     }
 
-    /// Swaps the records in `labs` and `short` for each stage that has lent tasks. We do this after
-    /// reading and before writing, so that all other code finds the relevant record in `labs`.
-    fn swap_short_course(&mut self, workbook: &Workbook) {
+    /// Swaps the record in `labs` with the one in `short` or `whole`, for each stage that has lent
+    /// tasks or whose lab is on the whole route. We do this after reading and before writing, so
+    /// that all other code finds the relevant record in `labs`.
+    fn swap(&mut self, workbook: &Workbook) {
         for lab in &workbook.labs {
-            for stage in lab.stages.iter().filter(|stage| stage.has_lent_tasks) {
+            for stage in &lab.stages {
+                let other = match lab.route {
+                    Route::Whole => &mut self.whole,
+                    Route::Guided if stage.has_lent_tasks => &mut self.short,
+                    Route::Guided => continue,
+                };
                 let take =
                     |from: &mut ProgressByLab| from.get_mut(&lab.name)?.remove(&stage.number());
-                let full = take(&mut self.labs);
-                let short = take(&mut self.short);
-                for (to, record) in [(&mut self.labs, short), (&mut self.short, full)] {
+                let records = [take(other), take(&mut self.labs)];
+                for (to, record) in [&mut self.labs, other].into_iter().zip(records) {
                     let stages = to.entry(lab.name.clone()).or_default();
                     stages.extend(record.map(|record| (stage.number(), record)));
                     to.retain(|_, stages| !stages.is_empty());
@@ -302,10 +311,14 @@ fn recover(workbook: &Workbook) -> Result<(Progress, &'static str), Error> {
     }
 
     Ok(match results::rebuild_progress(workbook) {
-        Some(progress) => (
-            progress,
-            "from the latest test results; run `cargo lab grade` to fill in the rest",
-        ),
+        Some(mut progress) => {
+            // The results are from the routes that are on now.
+            progress.swap(workbook);
+            (
+                progress,
+                "from the latest test results; run `cargo lab grade` to fill in the rest",
+            )
+        }
         None => (
             Progress::fresh(),
             "from scratch; run `cargo lab grade` to restore your points",

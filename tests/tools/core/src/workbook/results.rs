@@ -102,6 +102,7 @@ pub fn publish(
     if !labs.iter().any(|result| result.lab == lab.name) {
         labs.push(LabResult {
             lab: lab.name.clone(),
+            route: None,
             points: Points::default(),
             max: lab.points(),
             stages: Vec::new(),
@@ -134,8 +135,8 @@ pub fn publish(
     durable::replace(&path, text.as_bytes())
 }
 
-/// Discards all results. Call this when the learner joins or leaves the short course, because the
-/// results were for different code.
+/// Discards all results. Call this when the learner switches routes, or joins or leaves the short
+/// course, because the results were for different code.
 pub fn reset(
     workbook: &Workbook,
     lab: &Lab,

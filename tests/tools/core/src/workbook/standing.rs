@@ -7,6 +7,7 @@ use crate::workbook::progress::{Loaded, Progress};
 use crate::workbook::{Workbook, bugs};
 use lab::error::Error;
 use lab::notes;
+use lab::route::Route;
 
 /// Returns the points earned in `stage`, including those from the learner's own tests.
 pub fn stage_points(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: &Stage) -> Points {
@@ -246,18 +247,23 @@ fn next_unfinished<'w>(
     later.iter().chain(earlier).find(is_unfinished).copied()
 }
 
-/// Returns the path of a stage's chapter.
+/// Returns the path of a stage's chapter, or on the whole route, of its brief.
 pub fn page(lab: &Lab, stage: &Stage) -> String {
-    format!("book/src/{}/{}-{}.md", lab.name, stage.number(), stage.slug)
+    page_on(stage.route, lab, stage)
 }
 
-/// Returns a stage's chapter, followed by the pages that continue it. Any of them can have tasks.
+fn page_on(route: Route, lab: &Lab, stage: &Stage) -> String {
+    let name = route.page(stage.number(), &stage.slug);
+    format!("book/src/{}/{name}.md", lab.name)
+}
+
+/// Returns a stage's [`page`], followed by the rest of its chapter. Any of them can have tasks.
 pub fn pages(lab: &Lab, stage: &Stage) -> Vec<String> {
-    let further = stage
-        .pages
-        .iter()
-        .map(|file| format!("book/src/{}/{file}", lab.name));
-    [page(lab, stage)].into_iter().chain(further).collect()
+    let mut pages = vec![page(lab, stage), page_on(Route::Guided, lab, stage)];
+    pages.dedup();
+    let path = |file| format!("book/src/{}/{file}", lab.name);
+    pages.extend(stage.pages.iter().map(path));
+    pages
 }
 
 /// Returns a comma-separated list of the files that the learner edits in a stage.

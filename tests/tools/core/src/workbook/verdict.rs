@@ -122,6 +122,9 @@ pub struct TestResult {
     /// Whether it's one of the tests that a short course step adds once its stage's own tests pass.
     #[serde(skip)]
     pub is_extra: bool,
+    /// On the whole route, the position in its stage of the task that makes the test pass.
+    #[serde(skip)]
+    pub task_index: usize,
 }
 
 /// The output of a test's process, without the lines from Rust's test harness.
@@ -245,6 +248,9 @@ pub struct StageResult {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct LabResult {
     pub lab: String,
+    /// `guided` or `whole`, if the lab has both routes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub route: Option<String>,
     pub points: Points,
     pub max: Points,
     pub stages: Vec<StageResult>,
@@ -287,6 +293,7 @@ impl TestResult {
             sim_version: None,
             explanation: None,
             is_extra: false,
+            task_index: 0,
         }
     }
 }

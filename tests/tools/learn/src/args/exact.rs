@@ -47,7 +47,7 @@ pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<Comma
         }
         "grade" | "explore" if words.len() == 2 => join_stage(words, named()?.lab),
         "real" | "bench" | "replay" => set_lab(words, named()?.whole_lab()),
-        "list" => set_lab(words, named()?.lab),
+        "list" | "route" => set_lab(words, named()?.lab),
         "shop" => {
             for word in words {
                 *word = names::find(workbook, word)?.whole_lab().name.clone();

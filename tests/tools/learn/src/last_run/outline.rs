@@ -1,5 +1,6 @@
 //! Lists the functions that the learner wrote, so that the debugger can point to them.
 
+use lab::modules;
 use lab::portable::slashed;
 use lab::rust_text::tokens;
 use lab::skeleton::Sources;
@@ -119,7 +120,8 @@ fn is_in_stage(stage: &Stage, file: &Path, tasks: &[&str]) -> bool {
     // A design of the learner's own isn't divided into tasks, and a hunt's stages don't list
     // theirs.
     if tasks.is_empty() || stage.tasks.is_empty() {
-        return stage.files.contains(&slashed(file));
+        let mut files = stage.files.iter();
+        return files.any(|listed| modules::is_within(file, listed));
     }
     stage
         .tasks

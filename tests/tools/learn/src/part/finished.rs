@@ -7,6 +7,7 @@
 use super::reference::Reference;
 use lab::error::Error;
 use lab::notes;
+use lab::route::Route;
 use lab::skeleton::{self, Sources};
 use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
@@ -14,9 +15,12 @@ use lab_core::workbook::manifest::{Lab, Stage};
 use std::path::PathBuf;
 
 fn snapshot_dir(workbook: &Workbook, lab: &Lab, stage: u32) -> PathBuf {
-    workbook
-        .own_folder()
-        .join(format!("finished/{}/{stage}", lab.name))
+    let route = match lab.route {
+        Route::Guided => "",
+        Route::Whole => "whole-",
+    };
+    let dir = format!("finished/{}/{route}{stage}", lab.name);
+    workbook.own_folder().join(dir)
 }
 
 /// Takes a snapshot if the next stage needs one. Call this when `stage` passes for the first time.

@@ -47,7 +47,7 @@ impl<'w> Reference<'w> {
 
         Ok(Reference {
             lab,
-            sources: skeleton::read_sources(&workbook.solution_folder(&lab.name))?,
+            sources: workbook.reference(lab)?,
             after_stage,
         })
     }
@@ -81,12 +81,11 @@ impl<'w> Reference<'w> {
         self.after_stage.get(&stage)?.get(path)
     }
 
-    /// Returns the last of `stages` that has `path` among its whole files.
+    /// Returns the last of `stages` that has `path` among its whole files, or is solved in it.
     fn last_stage_with(&self, stages: &[&Stage], path: &Path) -> Option<u32> {
-        stages
-            .iter()
-            .rfind(|stage| self.whole_files(stage).contains(path))
-            .map(|stage| stage.number())
+        let has_file =
+            |stage: &&&Stage| self.whole_files(stage).contains(path) || stage.is_solved_in(path);
+        stages.iter().rfind(has_file).map(|stage| stage.number())
     }
 
     /// Returns N if the solution to `stages` takes this file from the variant `after-stage-N`.

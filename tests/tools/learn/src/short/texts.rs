@@ -81,6 +81,7 @@ fn next_steps() -> String {
         "  next      Design another system: `cargo lab goto vouchers`
             Write tests that find the bugs in our code: `cargo lab goto testing`
             Write the tasks that we filled in: {LEAVE}
+            Or leave, and write a whole Raft: `cargo lab route raft whole`
 "
     )
 }

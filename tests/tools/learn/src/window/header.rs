@@ -82,12 +82,9 @@ impl Window<'_> {
         if self.workbook.hunt.is_some() {
             return "hunts.html".into();
         }
-        format!(
-            "{}/{}-{}.html",
-            self.lab.name,
-            self.stage.number(),
-            self.stage.slug
-        )
+        let stage = self.stage;
+        let name = stage.route.page(stage.number(), &stage.slug);
+        format!("{}/{name}.html", self.lab.name)
     }
 
     fn book_line(&self) -> String {

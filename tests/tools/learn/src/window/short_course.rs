@@ -13,6 +13,7 @@ use crate::untested::Untested;
 use lab::chapter::{Chapter, Task};
 use lab::error::Error;
 use lab::notes;
+use lab::route::Route;
 use lab::style::{Color, paint};
 use lab_core::report::readable::print_wrapped;
 use lab_core::run::trace::failures_dir;
@@ -75,10 +76,15 @@ impl<'w> Window<'w> {
         self.switch_to(scope, lab, stage)
     }
 
-    /// Reloads the workbook if another command has filled in or removed our code in `labs`, and
-    /// returns whether it did. With a stale workbook, our code would earn the learner points.
-    pub(super) fn reload_if_lending_changed(&mut self, labs: &[Lab]) -> Result<bool, Error> {
-        let is_stale = |lab: &Lab| short::lent(self.workbook, lab) != lab.lent;
+    /// Reloads the workbook if another command has switched a route in `labs`, or has filled in or
+    /// removed our code, and returns whether it did. With a stale workbook, the learner would earn
+    /// points for the wrong code.
+    pub(super) fn reload_if_stale(&mut self, labs: &[Lab]) -> Result<bool, Error> {
+        let is_stale = |lab: &Lab| {
+            let route = || Route::in_package(&self.workbook.lab_folder(&lab.name));
+            (lab.has_routes() && route() != lab.route)
+                || short::lent(self.workbook, lab) != lab.lent
+        };
         let has_changed = self.workbook.hunt.is_none() && labs.iter().any(is_stale);
         if has_changed {
             self.reload_workbook()?;
@@ -89,7 +95,8 @@ impl<'w> Window<'w> {
     fn reload_workbook(&mut self) -> Result<(), Error> {
         // A run in progress may still borrow the old workbook, so we never free one. This only
         // happens a few times in a session.
-        self.workbook = Box::leak(Box::new(short::view(Workbook::open()?)?));
+        let workbook = short::view(Workbook::open()?.on_learners_routes())?;
+        self.workbook = Box::leak(Box::new(workbook));
         let progress = standing::load(self.workbook)?;
         (self.lab, self.stage) = standing::current(self.workbook, &progress)?;
         self.watched.set(self.workbook.lab_folder(&self.lab.name));

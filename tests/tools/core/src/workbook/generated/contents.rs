@@ -3,8 +3,9 @@
 
 use super::Generated;
 use crate::workbook::Workbook;
-use crate::workbook::manifest::{Lab, Stage};
+use crate::workbook::manifest::{Lab, Stage, WHOLE_INTRODUCTION};
 use lab::error::Error;
+use lab::route::Route;
 use std::fs;
 
 pub const FILE: &str = "book/src/SUMMARY.md";
@@ -58,6 +59,9 @@ pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<
             }
             lines.push(stage.pages.iter().map(page).collect::<Result<_, _>>()?);
         }
+        if lab.has_routes() {
+            lines.push(whole_route_entries(lab, read));
+        }
         lines.push(lab.pages.iter().map(page).collect::<Result<_, _>>()?);
     }
 
@@ -67,6 +71,21 @@ pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<
         ))
     })?;
     Ok(replace_part(&text, WARM_UP_HEADING, &warm_up).unwrap_or(text))
+}
+
+/// Returns the entries for the introduction to the lab's whole route, and for its briefs. A handout
+/// that assigns the guided route doesn't have those pages.
+fn whole_route_entries(lab: &Lab, read: &dyn Fn(&str) -> Option<String>) -> String {
+    let name = &lab.name;
+    let Ok(mut entries) = page_entry(name, WHOLE_INTRODUCTION, read) else {
+        return String::new();
+    };
+    for stage in lab.stages.iter().filter(|stage| stage.whole.is_some()) {
+        let number = stage.number();
+        let page = Route::Whole.page(number, &stage.slug);
+        entries += &format!("    - [{number}. {}]({name}/{page}.md)\n", stage.title);
+    }
+    entries
 }
 
 /// Returns the entry for one of a lab's extra pages, whose title is the page's first top-level

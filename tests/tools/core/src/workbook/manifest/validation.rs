@@ -79,13 +79,16 @@ fn validate_stage(stage: &Stage, expected: u32) -> Result<(), ValidationError> {
         return Err(ValidationError::at(&stage.number, message));
     }
 
-    if stage.hints().len() != HINTS_PER_STAGE {
-        let message = format!(
-            "stage {expected} has {} hints, but it needs three, going from the idea to a sketch of \
-             the code",
-            stage.hints().len()
-        );
-        return Err(ValidationError::at(&stage.hints, message));
+    let whole_hints = stage.whole.as_ref().map(|whole| &whole.hints);
+    for hints in [&stage.hints].into_iter().chain(whole_hints) {
+        let count = hints.get_ref().len();
+        if count != HINTS_PER_STAGE {
+            let message = format!(
+                "stage {expected} has {count} hints, but it needs three, going from the idea to a \
+                 sketch of the code"
+            );
+            return Err(ValidationError::at(hints, message));
+        }
     }
 
     for (index, test) in stage.all_tests().enumerate() {
