@@ -77,7 +77,7 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     compiler::check(&workbook.root, earlier.as_ref(), options)?;
 
     // Find out who submitted what. `inventory` keeps the unpacked downloads alive.
-    let skeleton = Skeleton::new(workbook, &lab.name)?;
+    let skeleton = Skeleton::new(workbook, &lab.name, options.route)?;
     let mut inventory = take_inventory(options, &skeleton, &course.digests)?;
     let mut class = std::mem::take(&mut inventory.students);
     if let Some(roster) = &course.roster {

@@ -25,18 +25,19 @@ use files::Files;
 use lab::archive;
 use lab::command_line::resolved;
 use lab::error::Error;
+use lab::route::Route;
 use lab::skeleton;
 use lab::style;
 use lab_core::hunt;
 use lab_core::workbook::assignments::Assignments;
 use lab_core::workbook::generated::{self, contents};
-use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::manifest::{Lab, WHOLE_INTRODUCTION};
 use lab_core::workbook::pin::Pin;
 use lab_core::workbook::tables::read_table;
 use lab_core::workbook::{LAB_PARENT_DIRS, Workbook, checksums};
 use lab_pages::{markdown, marks};
 use packages::Packages;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use toml::{Table, Value};
@@ -50,6 +51,9 @@ struct Handout<'w> {
     /// The labs that students work on.
     labs: BTreeSet<String>,
     assignments: Assignments,
+    /// The labs that only get one of their routes. The guided route provides most of what the whole
+    /// route asks for.
+    routes: BTreeMap<String, Route>,
     pin: Pin,
     /// The labs that keep their reference solution.
     with_reference: BTreeSet<String>,
@@ -113,6 +117,7 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
         dest,
         labs,
         assignments,
+        routes: assigned::routes(workbook, options)?,
         pin: compiler::ensure_pin(&workbook.root)?,
         // This comes after the pin, which may be a new file.
         files: Files::find(workbook, &packages)?,
@@ -226,7 +231,7 @@ impl Handout<'_> {
     /// Regenerates each lab's generated files, since the instructor may have worked in its
     /// directory, and writes the checksums.
     fn write_generated_files(&self) -> Result<(), Error> {
-        let handout = Workbook::at(self.dest.clone())?;
+        let handout = Workbook::at(self.dest.clone())?.on_learners_routes();
         for lab in &handout.labs {
             for file in generated::for_learner(&handout, lab)? {
                 generated::write(&handout.root, &file)?;
@@ -291,6 +296,10 @@ impl Handout<'_> {
                 let tests = Path::new("solutions").join(lab).join("tests");
                 return self.with_reference.contains(lab) && !path.starts_with(tests);
             }
+            let is_guided = self.routes.get(lab) == Some(&Route::Guided);
+            if is_guided && is_in("book/src", lab) && is_page_of_whole_route(path) {
+                return false;
+            }
             if is_in("labs/servers", lab) && self.with_server.contains(lab) {
                 return true;
             }
@@ -307,6 +316,9 @@ impl Handout<'_> {
         let solution = Path::new("solutions").join(lab);
         let lay = |dir: &Path, mut sources: skeleton::Sources| {
             sources.retain(|path, _| self.files.used.contains(&solution.join(path)));
+            if let Some(route) = self.routes.get(lab) {
+                sources = route.select_for_good(sources);
+            }
             skeleton::lay(&self.dest.join(dir), &sources)
         };
         let reference = self.workbook.solution_folder(lab);
@@ -396,6 +408,11 @@ fn copy(from: &Path, to: &Path) -> Result<(), Error> {
     file.put(to).map_err(Error::file("write", to))
 }
 
+fn is_page_of_whole_route(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    name == WHOLE_INTRODUCTION || name.starts_with("whole-")
+}
+
 fn is_for_authors(file: &Path) -> Result<bool, Error> {
     if file.extension().is_none_or(|extension| extension != "md") {
         return Ok(false);
@@ -435,10 +452,16 @@ fn without_diff(page: &str) -> String {
 fn with_hints(path: &Path, max_hints: u8) -> Result<String, Error> {
     let mut table: Table = read_table(path)?;
     let stages = table.get_mut("stage").and_then(Value::as_array_mut);
-    for stage in stages.into_iter().flatten() {
-        let hints = stage.get_mut("hints").and_then(Value::as_array_mut);
+    let blank_out = |keys: &mut Value| {
+        let hints = keys.get_mut("hints").and_then(Value::as_array_mut);
         for hint in hints.into_iter().flatten().skip(usize::from(max_hints)) {
             *hint = Value::String(String::new());
+        }
+    };
+    for stage in stages.into_iter().flatten() {
+        blank_out(stage);
+        if let Some(whole) = stage.get_mut("whole") {
+            blank_out(whole);
         }
     }
     Ok(table.to_string())

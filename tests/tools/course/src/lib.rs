@@ -69,7 +69,8 @@ use options::Command;
 pub fn run(line: &CommandLine) -> Result<u8, Error> {
     // The grader starts this program again for each student, as `cargo lab grade`.
     if line.command.name == "grade" {
-        return grade::command(&Workbook::open()?, line).map(lab::error::code);
+        let workbook = Workbook::open()?.on_learners_routes();
+        return grade::command(&workbook, line).map(lab::error::code);
     }
 
     let succeeded = match Command::parse(&line.rest)? {

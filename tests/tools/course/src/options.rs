@@ -9,9 +9,10 @@
 
 use crate::submissions::pattern::Pattern;
 use crate::submissions::selection::Tries;
-use crate::syllabus::{Assignment, Syllabus};
+use crate::syllabus::{self, Assignment, Syllabus};
 use lab::command_line::is_option;
 use lab::error::Error;
+use lab::route::Route;
 use lab::spelling::suggestion;
 use lab::{notes, style};
 use lab_core::names;
@@ -50,6 +51,7 @@ Blackboard or Gradescope. You can also pass the download's zip file. Each run ad
   --student WHO       grade only this student, even if nothing has changed; a name or an ID; may be repeated
   --replace           let an older or missing submission replace a stored result; without --student, for the whole class
   --stages 1-3        count only these stages of the lab
+  --route ROUTE       only accept the route guided or whole; for an assignment, set `route` in the course file
   --seed-key FILE     derive the secret seeds from this file (default: a key that the first run saves with the results)
   --new-key           allow a different seed key than the stored results used; without --seed-key, create one
   --names PATTERN     the pattern of other file names: {student}, {try} for a number, {} for anything
@@ -90,6 +92,7 @@ of all assignments up to this one, or else the labs that you name.
 
   --course FILE       the course file (default: course.toml, or else the book's twelve weeks)
   --stages 1-3        assign only these stages of one lab
+  --route ROUTE       hand out only the route guided or whole; for an assignment, set `route` in the course file
   --hints N           how many of a stage's three hints students get (default: 3)
   --free-hints        hints don't cost points
   --designs           keep the book's descriptions of the reference solutions
@@ -127,7 +130,7 @@ const COMMANDS: [&str; 7] = [
 ];
 
 /// The options that take a value, across all subcommands.
-const WITH_VALUE: [&str; 14] = [
+const WITH_VALUE: [&str; 15] = [
     "course",
     "student",
     "out",
@@ -142,6 +145,7 @@ const WITH_VALUE: [&str; 14] = [
     "hints",
     "hunts",
     "stages",
+    "route",
 ];
 const FLAGS: [&str; 11] = [
     "scale",
@@ -176,6 +180,8 @@ pub struct Grade {
     pub assignment: Option<Assignment>,
     pub lab: String,
     pub stages: Option<StageSet>,
+    /// `None` if students may choose.
+    pub route: Option<Route>,
     pub output: Output,
     pub roster: Option<PathBuf>,
     pub seed_key: Option<PathBuf>,
@@ -220,6 +226,8 @@ pub struct Handout {
     pub assignment: Option<Assignment>,
     pub labs: Vec<String>,
     pub stages: Option<StageSet>,
+    /// The route of each of `labs`, or `None` if students may choose.
+    pub route: Option<Route>,
     pub hints: u8,
     pub free_hints: bool,
     pub designs: bool,
@@ -348,6 +356,7 @@ struct Args {
     wants_help: bool,
     syllabus: Syllabus,
     assignment: Option<Assignment>,
+    route: Option<Route>,
 }
 
 type Parsed<T> = Result<T, lexopt::Error>;
@@ -388,15 +397,17 @@ impl Args {
             return Ok(());
         };
 
-        if self.positional.len() > 2 || self.take("stages").is_some() {
+        let has_own_choice = self.take("stages").or(self.take("route")).is_some();
+        if self.positional.len() > 2 || has_own_choice {
             return Err(Error::Usage(format!(
                 "the course file gives the lab and the stages of `{}`: name one assignment, \
-                 without --stages",
+                 without --stages or --route",
                 assignment.name
             )));
         }
 
         self.positional[1] = assignment.lab.into();
+        self.route = assignment.route;
         self.options
             .push(("stages".into(), assignment.stages.to_string().into()));
         Ok(())
@@ -407,11 +418,15 @@ impl Args {
     fn resolve_lab_names(&mut self, workbook: &Workbook) -> Result<(), Error> {
         let typed_stages = self.take("stages");
         let typed_stages = typed_stages.as_ref().map(|text| text.to_string_lossy());
+        let typed_route = self.take("route");
         for arg in self.positional.iter_mut().skip(1) {
             let typed = arg.to_string_lossy().into_owned();
             let named = names::find(workbook, &typed)
                 .map_err(|error| self.syllabus.suggest_assignments(&typed, error))?;
             *arg = named.lab.name.clone().into();
+            if let Some(word) = &typed_route {
+                self.route = Some(syllabus::parse_route(named.lab, &word.to_string_lossy())?);
+            }
             if let Some(stages) = named.stages(typed_stages.as_deref())? {
                 self.options
                     .push(("stages".into(), stages.to_string().into()));
@@ -499,6 +514,7 @@ impl Args {
             groups: self.take("groups").is_some(),
             lab: lab.string()?,
             stages: self.take_parsed("stages", str::parse)?,
+            route: self.route,
             output: self.output()?,
             roster: self.take("roster").map(PathBuf::from),
             seed_key: self.take("seed-key").map(PathBuf::from),
@@ -585,6 +601,7 @@ impl Args {
             labs: labs.collect::<Parsed<_>>()?,
             dir: self.positional.remove(0).into(),
             stages,
+            route: self.route,
             syllabus: std::mem::take(&mut self.syllabus),
             assignment: self.assignment.take(),
             hints: hints.unwrap_or(3),

@@ -7,16 +7,18 @@
 //! stages = "1-3"
 //! ```
 //!
-//! `title`, `due` and `hunts` are optional. See [`Assignment`].
+//! `title`, `due`, `hunts` and `route` are optional. See [`Assignment`].
 
 use crate::roster::encoding;
 use lab::error::Error;
+use lab::route::Route;
 use lab::spelling::{normalized, suggestion};
 use lab_core::names;
 use lab_core::workbook::Workbook;
+use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::stage_set::StageSet;
 use serde::{Deserialize, Deserializer};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use toml::Value;
@@ -48,6 +50,7 @@ struct Entry {
     due: String,
     #[serde(default, deserialize_with = "lenient_string")]
     hunts: String,
+    route: Option<String>,
 }
 
 /// An assignment whose lab and stages exist in the workbook.
@@ -65,6 +68,9 @@ pub struct Assignment {
     /// A comma-separated list of labs whose hunts are released, starting with this assignment's
     /// handout.
     pub hunts: String,
+    /// The route that students have to take, or `None` if they may choose. An assignment inherits
+    /// it from the lab's previous one, because each stage builds on the last.
+    pub route: Option<Route>,
 }
 
 /// Deserializes any value as a string, so that dates, numbers and lists work without quotes.
@@ -78,6 +84,17 @@ fn lenient_string<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, 
         }
     }
     Value::deserialize(deserializer).map(as_text)
+}
+
+/// Parses the name of a route, and fails unless `lab` has a choice of routes.
+pub fn parse_route(lab: &Lab, word: &str) -> Result<Route, Error> {
+    if !lab.has_routes() {
+        return Err(Error::Usage(format!(
+            "`{}` only has one route, so you can't assign one",
+            lab.name
+        )));
+    }
+    word.parse().map_err(Error::Usage)
 }
 
 impl Entry {
@@ -101,6 +118,11 @@ impl Entry {
             title: self.title.clone().filter(|title| !title.trim().is_empty()),
             due: self.due.clone(),
             hunts: self.hunts.clone(),
+            route: self
+                .route
+                .as_deref()
+                .map(|word| parse_route(named.lab, word))
+                .transpose()?,
         })
     }
 }
@@ -165,18 +187,23 @@ impl Syllabus {
         &self,
         workbook: &Workbook,
     ) -> impl Iterator<Item = Result<Assignment, Error>> {
+        let mut routes = BTreeMap::new();
         self.entries
             .iter()
             .enumerate()
             .map(move |(position, entry)| {
-                entry.resolve(workbook, position).map_err(|error| {
+                let mut assignment = entry.resolve(workbook, position).map_err(|error| {
                     let reason = error.to_string().replace("--stages", "`stages`");
                     Error::Usage(format!(
                         "{}, assignment `{}`: {reason}",
                         self.file.display(),
                         entry.name
                     ))
-                })
+                })?;
+                let route = routes.entry(assignment.lab.clone()).or_default();
+                *route = assignment.route.or(*route);
+                assignment.route = *route;
+                Ok(assignment)
             })
     }
 

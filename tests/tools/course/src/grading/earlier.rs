@@ -16,8 +16,8 @@ use lab::error::Error;
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::{Workbook, standing};
 
-/// Fills in `--seed-key`, `--names` and `--tries` from the earlier run, where this command line
-/// omits them. Returns a description of what's inherited, for the instructor.
+/// Fills in `--seed-key`, `--names`, `--route` and `--tries` from the earlier run, where this command
+/// line omits them. Returns a description of what's inherited, for the instructor.
 pub fn restore_options(
     earlier: Option<&Course>,
     options: &mut Grade,
@@ -47,6 +47,16 @@ pub fn restore_options(
     if let (None, Some(text)) = (&options.names, earlier.conditions.option("--names")) {
         options.names = Some(Pattern::parse(text)?);
         restored.push(format!("--names {text}"));
+    }
+
+    // An assignment's route comes from the course file, which the instructor may have changed.
+    if let (None, None, Some(route)) = (
+        options.route,
+        &options.assignment,
+        earlier.conditions.option("--route"),
+    ) {
+        options.route = Some(route.parse().map_err(Error::Usage)?);
+        restored.push(format!("--route {route}"));
     }
 
     let tries = earlier.conditions.option("--tries");

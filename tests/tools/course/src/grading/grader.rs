@@ -173,6 +173,16 @@ impl<'a> Grader<'a> {
 
     /// Grades `work`. `name` says where in the student's uploads it was found.
     pub fn grade(&self, name: String, mut work: Work) -> Result<Graded, Error> {
+        if let Some(route) = self.skeleton.unassigned_route(&work) {
+            let reason = format!(
+                "this work takes the {route} route, but the {} route is assigned",
+                route.other()
+            );
+            let mut record = self.blank_record(Status::NeedsALook, reason);
+            record.counted = Some(name);
+            return Ok(record.into());
+        }
+
         self.prepare()?;
         let mut notes: Vec<String> = selection::partial_note(&work).into_iter().collect();
         notes.extend(self.graded_tests.remove_from(&mut work));

@@ -9,11 +9,12 @@ use super::{read_text, write_text};
 use crate::options::Handout as Options;
 use crate::syllabus::Assignment;
 use lab::error::Error;
+use lab::route::Route;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::assignments::{Assignments, Due};
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::{hunt, names};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// Returns the handout's labs with their assigned stages, and what's due next.
@@ -25,11 +26,7 @@ pub fn assignments(workbook: &Workbook, options: &Options) -> Result<Assignments
     };
 
     if let Some(current) = &options.assignment {
-        for assignment in options
-            .syllabus
-            .assignments(workbook)
-            .take(current.position + 1)
-        {
+        for assignment in so_far(workbook, options) {
             let assignment = assignment?;
             assignments.assign(&assignment.lab, assignment.stages);
         }
@@ -46,6 +43,29 @@ pub fn assignments(workbook: &Workbook, options: &Options) -> Result<Assignments
     // If the command names several labs, we don't know which is due first.
     assignments.due = (options.labs.len() == 1).then_some(due);
     Ok(assignments)
+}
+
+/// Returns the course file's assignments up to the one that the command names, if it names one.
+fn so_far(
+    workbook: &Workbook,
+    options: &Options,
+) -> impl Iterator<Item = Result<Assignment, Error>> {
+    let current = options.assignment.as_ref();
+    let count = current.map_or(0, |current| current.position + 1);
+    options.syllabus.assignments(workbook).take(count)
+}
+
+/// Returns the route of each lab in which students can't choose.
+pub fn routes(workbook: &Workbook, options: &Options) -> Result<BTreeMap<String, Route>, Error> {
+    let mut routes = BTreeMap::new();
+    for assignment in so_far(workbook, options) {
+        let assignment = assignment?;
+        routes.extend(assignment.route.map(|route| (assignment.lab, route)));
+    }
+    for lab in &options.labs {
+        routes.extend(options.route.map(|route| (lab.clone(), route)));
+    }
+    Ok(routes)
 }
 
 /// Replaces the assignments on the page "Twelve weeks" with a placeholder, unless the handout comes
@@ -85,11 +105,7 @@ pub fn released_hunts(
     labs: &BTreeSet<String>,
 ) -> Result<BTreeSet<String>, Error> {
     let mut lists = options.hunts.clone();
-    let count = options
-        .assignment
-        .as_ref()
-        .map_or(0, |current| current.position + 1);
-    for assignment in options.syllabus.assignments(workbook).take(count) {
+    for assignment in so_far(workbook, options) {
         lists.push(assignment?.hunts);
     }
 

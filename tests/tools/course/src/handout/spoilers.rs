@@ -30,7 +30,10 @@ pub fn remove(
     let mut later_hints = Vec::new();
     for lab in &workbook.labs {
         for stage in &lab.stages {
-            later_hints.extend(stage.hints().iter().skip(max_hints(lab, options).into()));
+            let on_whole_route = stage.whole.as_ref().map(|whole| &whole.hints.get_ref()[..]);
+            for hints in [stage.hints()].into_iter().chain(on_whole_route) {
+                later_hints.extend(hints.iter().skip(max_hints(lab, options).into()));
+            }
         }
         if !with_reference.contains(&lab.name) {
             secret_lines.extend(reference_lines(&workbook.solution_folder(&lab.name))?);

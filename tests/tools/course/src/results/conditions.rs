@@ -79,10 +79,13 @@ impl Conditions {
             ("--names", names.to_string()),
             ("--roster", roster.to_string()),
         ];
+        let route = options.route.map(|route| ("--route", route.to_string()));
         Ok(Conditions {
             values: entries
+                .into_iter()
+                .chain(route)
                 .map(|(name, value)| (name.to_string(), value))
-                .into(),
+                .collect(),
         })
     }
 

@@ -175,6 +175,11 @@ impl Record {
         self.report = Some(report);
     }
 
+    /// Returns the route that the graded code takes, if the lab has a choice.
+    pub fn route(&self) -> Option<&str> {
+        self.report.as_ref()?.labs.first()?.route.as_deref()
+    }
+
     /// Returns the stages of the report, if there is one.
     pub fn stage_results(&self) -> impl Iterator<Item = &StageResult> {
         self.report

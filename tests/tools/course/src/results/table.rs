@@ -49,6 +49,10 @@ pub fn render(records: &[Record], identities: &BTreeMap<String, Identity>) -> St
     text.extend(stages.iter().map(|stage| format!(",stage {stage}")));
     text.push_str(",tries,counted,note");
     text.extend(id_columns.iter().map(|(title, _)| format!(",{title}")));
+    let has_routes = records.iter().any(|record| record.route().is_some());
+    if has_routes {
+        text.push_str(",route");
+    }
     text.push_str("\r\n");
 
     for record in records {
@@ -59,6 +63,9 @@ pub fn render(records: &[Record], identities: &BTreeMap<String, Identity>) -> St
             .filter(|identity| !identity.is_unmatched);
         for (_, field) in &id_columns {
             cells.push(quote(identity.map_or("", |identity| field(identity))));
+        }
+        if has_routes {
+            cells.push(quote(record.route().unwrap_or_default()));
         }
         text.push_str(&cells.join(","));
         text.push_str("\r\n");

@@ -5,11 +5,15 @@
 
 use crate::text::folded;
 use lab::error::Error;
+use lab::modules::LIBRARY;
+use lab::route::{self, Route};
 use lab::rust_text;
+use lab::skeleton::Sources;
 use lab_core::source::learner_sources::{self, Files};
 use lab_core::workbook::checksums;
 use lab_core::workbook::checksums::earlier::{self, Earlier};
 use lab_core::workbook::{PROOFS, Workbook};
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -55,8 +59,12 @@ pub struct Work {
 }
 
 impl Skeleton {
-    pub fn new(workbook: &Workbook, lab: &str) -> Result<Skeleton, Error> {
-        let sources = lab::skeleton::derive(&workbook.solution_folder(lab))?;
+    /// Derives the starter code, with only the assigned `route` if there is one.
+    pub fn new(workbook: &Workbook, lab: &str, route: Option<Route>) -> Result<Skeleton, Error> {
+        let mut sources = lab::skeleton::derive(&workbook.solution_folder(lab))?;
+        if let Some(route) = route {
+            sources = route.select_for_good(sources);
+        }
         let mut files = learner_sources::to_files(&sources);
         let starter_tests = workbook.graded_folder(lab).join("mine.rs");
         if starter_tests.is_file() {
@@ -76,6 +84,14 @@ impl Skeleton {
             functions: functions.collect(),
             earlier_releases: Earlier::read_file(&workbook.root.join(earlier::SKELETONS))?,
         })
+    }
+
+    /// Returns the route that `work` takes, if the starter code only has the other one.
+    pub fn unassigned_route(&self, work: &Work) -> Option<Route> {
+        let starter = library(&self.files);
+        let taken = Route::in_library(&library(&work.files));
+        let is_offered = |route: Route| route.switch_on(&starter).is_some();
+        (is_offered(taken.other()) && !is_offered(taken)).then_some(taken)
     }
 
     pub fn is_other_lab(&self, name: &str) -> bool {
@@ -164,6 +180,15 @@ impl Skeleton {
     /// Completes a student's `files` with the skeleton's.
     pub fn complete(&self, mut files: Files) -> Work {
         let handed_in: BTreeSet<PathBuf> = files.keys().cloned().collect();
+        // Without a `lib.rs`, the files that the student changed tell us their route.
+        if !handed_in.contains(Path::new(LIBRARY)) {
+            let mut changed = files.clone();
+            changed.retain(|path, _| !is_same_file(&files, &self.files, path));
+            let mut sources = route::overlay(&texts(&self.files), texts(&changed));
+            let library = sources.remove_entry(Path::new(LIBRARY));
+            files.extend(library.map(|(path, text)| (path, text.into_bytes())));
+        }
+
         for (path, bytes) in &self.files {
             // The student may have turned `a.rs` into `a/mod.rs`, or the other way around.
             let alternative = if path.ends_with("mod.rs") {
@@ -187,7 +212,7 @@ impl Work {
     /// Returns true if the student only submitted individual files, which we assume if `lib.rs` is
     /// missing.
     pub fn is_partial(&self) -> bool {
-        !self.handed_in.contains(Path::new("src/lib.rs"))
+        !self.handed_in.contains(Path::new(LIBRARY))
     }
 
     /// Returns true if `other` adds nothing to this copy. Either they have the same code, or
@@ -201,6 +226,17 @@ impl Work {
             paths.filter(|path| is_compiled(path)).all(is_same)
         }
     }
+}
+
+fn texts(files: &Files) -> Sources {
+    files
+        .iter()
+        .map(|(path, bytes)| (path.clone(), String::from_utf8_lossy(bytes).into()))
+        .collect()
+}
+
+fn library(files: &Files) -> Cow<'_, str> {
+    String::from_utf8_lossy(files.get(Path::new(LIBRARY)).map_or(&[], Vec::as_slice))
 }
 
 fn provided_dirs(root: &Path, lab: &str) -> Result<BTreeSet<String>, Error> {
