@@ -52,6 +52,7 @@ mod pasting;
 mod program_names;
 mod progress;
 mod release;
+mod routes;
 mod rules;
 mod screens;
 mod shared_work;

@@ -2,7 +2,7 @@
 
 use crate::output::report;
 use crate::text::{read_chapter, task_in_heading};
-use crate::{diffs, foreign, generated, hunts, layout, tasks};
+use crate::{diffs, foreign, generated, hunts, layout, routes, tasks};
 use lab::error::Error;
 use lab::markers;
 use lab::skeleton::{self, Sources};
@@ -22,6 +22,7 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
     tasks::check_diffs(workbook, lab)?;
     ok &= check_points(workbook, lab);
     ok &= check_task_list(workbook, lab)?;
+    ok &= routes::check_manifest(workbook, lab)?;
     ok &= check_own_tests(workbook, lab);
     ok &= layout::check(workbook, lab)?;
     Ok(ok)
@@ -69,9 +70,9 @@ fn check_task_list(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
 /// Returns the numbers of the skeleton's tasks.
 fn find_tasks(workbook: &Workbook, lab: &Lab) -> Result<BTreeSet<String>, Error> {
     let solution = workbook.solution_folder(&lab.name);
-    let reference = skeleton::read_sources(&solution)?;
+    let reference = workbook.reference(lab)?;
     let mut found = BTreeSet::new();
-    for text in skeleton::derive(&solution)?.values() {
+    for text in skeleton::derive_sources(&reference, &solution)?.values() {
         found.extend(skeleton::labels(text).map(str::to_string));
     }
 

@@ -30,6 +30,7 @@ mod output;
 mod program;
 mod raw_markdown;
 mod release;
+mod routes;
 mod scopes;
 mod short;
 mod spoilers;

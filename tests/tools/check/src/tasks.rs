@@ -72,7 +72,7 @@ pub fn check_diffs(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     if !file.is_file() {
         return Ok(());
     }
-    let reference = lab::skeleton::read_sources(&workbook.solution_folder(&lab.name))?;
+    let reference = workbook.reference(lab)?;
     states::derive(workbook, lab, &reference).map(drop)
 }
 

@@ -7,7 +7,7 @@ use crate::costs::Measurements;
 use crate::output::{report, summarize};
 use crate::program::{BuildResult, Builds, not_passed};
 use crate::traces::Traces;
-use crate::{further, kills, lab_files, scopes, variants};
+use crate::{further, kills, lab_files, routes, scopes, variants};
 use lab::error::Error;
 use lab::skeleton;
 use lab_core::build::scratch::Scratch;
@@ -15,8 +15,8 @@ use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab_core::workbook::{Workbook, bugs};
 
-// Indexes into the lab's `Builds`. The variants follow the bugs, and the further wrong solutions
-// come last.
+// Indexes into the lab's `Builds`. The bugs are followed by the variants, the further wrong
+// solutions, and the whole route's copies.
 const SKELETON: usize = 0;
 const REFERENCE: usize = 1;
 const FIRST_BUG: usize = 2;
@@ -37,18 +37,20 @@ pub fn check(workbook: &Workbook, lab: &Lab, options: &LabOptions) -> Result<boo
 
     let scratch = Scratch::open(workbook, &lab.name)?;
     let original = scratch.reference();
-    let skeleton = skeleton::derive(&workbook.solution_folder(&lab.name))?;
+    let skeleton = skeleton::derive_sources(original, &workbook.solution_folder(&lab.name))?;
     let copies = [Ok(skeleton), Ok(original.clone())]
         .into_iter()
         .chain(bugs.iter().map(|bug| scratch.patched(&bug.patch)))
         .chain(variants.iter().map(|variant| variant.sources(original)))
-        .chain(sample.iter().map(|wrong| wrong.apply(original)));
+        .chain(sample.iter().map(|wrong| wrong.apply(original)))
+        .chain(routes::copies(workbook, lab)?.into_iter().map(Ok));
     let builds = Builds::new(&scratch, lab, copies)?;
     let first_variant = FIRST_BUG + bugs.len();
     let first_further = first_variant + variants.len();
+    let whole_starter = first_further + sample.len();
 
     if skeleton_is_current {
-        ok &= check_skeleton_fails(builds.program(SKELETON)?, lab)?;
+        ok &= check_skeleton_fails(builds.program(SKELETON)?, &lab.name)?;
     }
     let reference = builds.reference(workbook, REFERENCE)?;
     let results = reference.run_all()?;
@@ -56,6 +58,11 @@ pub fn check(workbook: &Workbook, lab: &Lab, options: &LabOptions) -> Result<boo
         return Ok(false);
     }
     ok &= scopes::check(workbook, lab)?;
+    if lab.has_routes() {
+        let name = format!("{}, whole route", lab.name);
+        ok &= check_skeleton_fails(builds.program(whole_starter)?, &name)?;
+        ok &= variants::check_solution(builds.program(whole_starter + 1)?, &name, None, None)?;
+    }
 
     let mut copies_ok = true;
     let mut traces = Traces::new(workbook, reference, options.write);
@@ -90,10 +97,10 @@ pub fn check(workbook: &Workbook, lab: &Lab, options: &LabOptions) -> Result<boo
 }
 
 /// Checks that the skeleton compiles, and doesn't pass any required test.
-fn check_skeleton_fails(skeleton: BuildResult<'_>, lab: &Lab) -> Result<bool, Error> {
+fn check_skeleton_fails(skeleton: BuildResult<'_>, name: &str) -> Result<bool, Error> {
     let results = match skeleton {
         Ok(program) => program.run_all()?,
-        Err(err) => return Ok(report(false, "red", &format!("{}: {err}", lab.name))),
+        Err(err) => return Ok(report(false, "red", &format!("{name}: {err}"))),
     };
     let tests = || results.iter().flat_map(|stage| &stage.tests);
 
@@ -103,12 +110,11 @@ fn check_skeleton_fails(skeleton: BuildResult<'_>, lab: &Lab) -> Result<bool, Er
     let message = if unexpected.is_empty() {
         let todo = tests().filter(|test| test.verdict == Verdict::Todo).count();
         format!(
-            "{}: {} tests, none passes untouched ({todo} to do)",
-            lab.name,
+            "{name}: {} tests, none passes untouched ({todo} to do)",
             tests().count()
         )
     } else {
-        format!("{}: on the skeleton {}", lab.name, summarize(&unexpected))
+        format!("{name}: on the skeleton {}", summarize(&unexpected))
     };
     Ok(report(unexpected.is_empty(), "red", &message))
 }
