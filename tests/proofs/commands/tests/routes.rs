@@ -315,6 +315,11 @@ fn a_handout_has_the_assigned_routes_and_neither_solution() {
         .lab("route toy guided")
         .ends_with(2)
         .has("your course has assigned the whole route");
+    assert!(
+        !whole
+            .read("tests/graded/toy/lab.toml")
+            .contains("plus sign")
+    );
     assert!(!whole.path(GUIDED).exists() && !whole.path("solutions/toy/src/tasks.rs").exists());
 
     let guided = hand_out(&copy, "route_handout_guided", "toy --route guided");
@@ -343,6 +348,7 @@ fn results_name_the_route_and_an_assigned_one_is_required() {
     class.hand_in("ann/src/tasks.rs", &copy.read("solutions/toy/src/tasks.rs"));
     class.hand_in("bob/whole.rs", MINE);
     copy.lab("route toy whole").ends_with(0);
+    class.hand_in("cat/src/tasks.rs", &copy.read(GUIDED));
     class.hand_in("cat/src/lib.rs", &copy.read(LIB));
     class.hand_in("cat/src/whole.rs", &MINE.replace("mine", "numbers"));
 
@@ -369,6 +375,53 @@ fn results_name_the_route_and_an_assigned_one_is_required() {
         .grade("--stages 1 --out one")
         .has("as in the last run: --route whole");
     assert_eq!(rows("one")[1..], ["needs a look  \"\"", whole, whole]);
+}
+
+#[test]
+fn a_submission_is_not_graded_on_the_wrong_route() {
+    let class = Class::new("route_guess");
+    add_route(&class.copy);
+    // Ann looked at the guided route before she handed in.
+    class.hand_in("ann/src/lib.rs", LIBRARY);
+    class.hand_in("ann/src/whole.rs", MINE);
+    // Bob's submodule has the name of a guided file.
+    class.hand_in("bob/whole.rs", "mod tasks;\npub use tasks::*;\n");
+    class.hand_in("bob/whole/tasks.rs", MINE);
+
+    class.grade("--stages 1").ends_with(1);
+    let note = class.result("results", "ann")["note"].to_string();
+    assert!(note.contains("there's work on the whole route"), "{note}");
+    let bob = class.result("results", "bob");
+    assert_eq!(bob["status"], "graded", "{bob}");
+    assert_eq!(bob["points"], 10);
+}
+
+#[test]
+fn hidden_tests_have_to_pass_on_each_accepted_route() {
+    let class = Class::new("route_hidden");
+    add_route(&class.copy);
+    // One of them calls `given`, which only the guided route has.
+    class.hide_tests();
+    class
+        .grade("")
+        .ends_with(3)
+        .has("on the whole route, the reference does not pass your hidden tests");
+    class
+        .grade("--route guided --out guided")
+        .has("full points");
+}
+
+#[test]
+fn a_handout_with_both_routes_does_not_change_the_students() {
+    let copy = with_routes("route_kept");
+    let student = hand_out(&copy, "route_kept_1", "toy --route whole");
+    student.write(WHOLE, MINE);
+
+    // This one has both routes, as it does once a later lab is compiled with our solution.
+    let later = hand_out(&copy, "route_kept_2", "toy");
+    later.lab("update ../route_kept_1").ends_with(0);
+    student.lab("route toy").has("toy is on the whole route");
+    student.lab("test toy 1").ends_with(0);
 }
 
 #[test]

@@ -314,11 +314,15 @@ impl Handout<'_> {
     /// Removes the bugs' diffs and the hints that students don't get.
     fn write_lab(&self, lab: &str, hints: u8) -> Result<(), Error> {
         let solution = Path::new("solutions").join(lab);
+        let route = self.routes.get(lab).copied();
         let lay = |dir: &Path, mut sources: skeleton::Sources| {
             sources.retain(|path, _| self.files.used.contains(&solution.join(path)));
-            if let Some(route) = self.routes.get(lab) {
-                sources = route.select_for_good(sources);
-            }
+            let sources = match route {
+                None => sources,
+                // Updates and resets derive both routes from a reference that stays.
+                Some(route) if self.with_reference.contains(lab) => route.switched(sources),
+                Some(route) => route.select_for_good(sources),
+            };
             skeleton::lay(&self.dest.join(dir), &sources)
         };
         let reference = self.workbook.solution_folder(lab);
@@ -344,9 +348,9 @@ impl Handout<'_> {
             }
         }
 
-        if hints < HINTS_PER_STAGE {
+        if hints < HINTS_PER_STAGE || route.is_some() {
             let path = graded.join("lab.toml");
-            write_text(&path, &with_hints(&path, hints)?)?;
+            write_text(&path, &with_hints(&path, hints, route)?)?;
         }
         Ok(())
     }
@@ -448,20 +452,23 @@ fn without_diff(page: &str) -> String {
 }
 
 /// Returns the `lab.toml` at `path`, with all but the first `max_hints` hints of each stage blanked
-/// out.
-fn with_hints(path: &Path, max_hints: u8) -> Result<String, Error> {
-    let mut table: Table = read_table(path)?;
-    let stages = table.get_mut("stage").and_then(Value::as_array_mut);
-    let blank_out = |keys: &mut Value| {
+/// out. If a route is `assigned`, the other one keeps none.
+fn with_hints(path: &Path, max_hints: u8, assigned: Option<Route>) -> Result<String, Error> {
+    let blank_out = |keys: &mut Value, is_unassigned: bool| {
+        let kept = if is_unassigned { 0 } else { max_hints };
         let hints = keys.get_mut("hints").and_then(Value::as_array_mut);
-        for hint in hints.into_iter().flatten().skip(usize::from(max_hints)) {
+        for hint in hints.into_iter().flatten().skip(usize::from(kept)) {
             *hint = Value::String(String::new());
         }
     };
+
+    let mut table: Table = read_table(path)?;
+    let stages = table.get_mut("stage").and_then(Value::as_array_mut);
     for stage in stages.into_iter().flatten() {
-        blank_out(stage);
+        let is_replaced = assigned == Some(Route::Whole) && stage.get("whole").is_some();
+        blank_out(stage, is_replaced);
         if let Some(whole) = stage.get_mut("whole") {
-            blank_out(whole);
+            blank_out(whole, assigned == Some(Route::Guided));
         }
     }
     Ok(table.to_string())

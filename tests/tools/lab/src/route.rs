@@ -28,7 +28,7 @@ use std::str::FromStr;
 const END_OF_CODE: &str = "// route: end";
 const END_OF_COMMENT: &str = "route: end */";
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Route {
     #[default]
     Guided,

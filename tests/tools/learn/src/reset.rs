@@ -15,7 +15,6 @@ use lab_core::source::backup;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::{self, lock_file};
 use lab_core::workbook::manifest::{Lab, Stage};
-use lab_core::workbook::merge_base;
 use std::collections::BTreeSet;
 use std::fs;
 
@@ -35,7 +34,6 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
     let skeletons = part.lab.route.select(starter);
     if part.is_whole_lab() {
         backup::replace_route(workbook, part.lab, &skeletons)?;
-        merge_base::remove(&workbook.root, name)?;
         if !workbook.lab_folder(name).join("Cargo.toml").exists() {
             restore_manifest(workbook, part.lab)?;
         }

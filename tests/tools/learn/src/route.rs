@@ -126,7 +126,7 @@ fn go_to_open_stage(name: &str) -> Result<(), Error> {
     let stage = list::first_unfinished(&progress, lab)?;
 
     // The book would otherwise show the other route's results.
-    results::reset(workbook, lab, stage, &progress)?;
+    results::publish(workbook, lab, Some(stage), &[], &progress)?;
     print_wrapped(&format!("{}\n", list::set_current(workbook, lab, stage)?));
     Ok(())
 }

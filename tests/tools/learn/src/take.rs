@@ -12,7 +12,7 @@ use lab::style;
 use lab_core::report::readable::print_wrapped;
 use lab_core::source::{backup, learner_sources};
 use lab_core::workbook::manifest::{Lab, Stage};
-use lab_core::workbook::{Workbook, merge_base, standing};
+use lab_core::workbook::{Workbook, standing};
 use std::collections::BTreeSet;
 
 const QUESTION: &str = "We'll save a copy in .lab/backup. Replace your code?";
@@ -133,7 +133,6 @@ fn take_lab(
     }
 
     backup::replace_route(workbook, part.lab, &reference.solution(&stages))?;
-    merge_base::remove(&workbook.root, name)?;
     part.mark_taken(workbook)?;
     style::put(&format!("replaced {replaced} with our solution\n"));
     Ok(())

@@ -14,6 +14,8 @@ use lab::archive::{self, File, Files};
 use lab::bundle::Release;
 use lab::error::Error;
 use lab::file_list::GENERATED;
+use lab::modules::LIBRARY;
+use lab::route::Route;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -132,7 +134,10 @@ impl LabPlanner<'_> {
         let base = base::read(self.root, self.lab);
         let merged = match &base {
             _ if yours.is_empty() => Ok(all_added(&new)),
-            Ok(base) => merge_without_breaking(base, &yours, new),
+            Ok(base) => {
+                let base = on_route_of(&yours, base.clone());
+                merge_without_breaking(&base, &yours, on_route_of(&yours, new))
+            }
             Err(error) => Err(format!(
                 "can't work out your starter code from solutions/{} ({error})",
                 self.lab
@@ -169,6 +174,18 @@ fn source_files(files: &Files, prefix: &str) -> Files {
         .filter(|(path, _)| path.starts_with("src/"))
         .map(|(path, file)| (path.to_string(), file.clone()))
         .collect()
+}
+
+/// Switches `starter` to the learner's route, so that the merge never changes it unless the release
+/// no longer has that route.
+fn on_route_of(yours: &Files, mut starter: Files) -> Files {
+    let text = |file: &File| String::from_utf8_lossy(&file.bytes).into_owned();
+    if let (Some(yours), Some(library)) = (yours.get(LIBRARY), starter.get_mut(LIBRARY))
+        && let Some(switched) = Route::in_library(&text(yours)).switch_on(&text(library))
+    {
+        library.bytes = switched.into_bytes();
+    }
+    starter
 }
 
 fn all_added(new: &Files) -> Plan {

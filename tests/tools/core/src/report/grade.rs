@@ -217,7 +217,7 @@ fn grade_lab(
 
     Ok(LabResult {
         lab: lab.name.clone(),
-        route: lab.has_routes().then(|| lab.route.to_string()),
+        route: lab.route_name(),
         points: results.iter().map(|stage| stage.points).sum(),
         max: results.iter().map(|stage| stage.max).sum(),
         stages: results,

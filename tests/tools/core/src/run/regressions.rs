@@ -168,6 +168,7 @@ pub fn record(
     results: &[StageResult],
     code: Option<u64>,
 ) -> Result<(), Error> {
+    // The failures of tasks that the learner hasn't reached yet aren't worth keeping.
     let Some((stage, chosen)) = best_failure(results) else {
         return Ok(());
     };

@@ -1,8 +1,8 @@
 //! Backs up a learner's code to `.lab/backup/<lab>/<timestamp>` before a command overwrites it.
 
 use crate::source::learner_sources::{self, Files};
-use crate::workbook::Workbook;
 use crate::workbook::manifest::Lab;
+use crate::workbook::{Workbook, merge_base};
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use lab::{modules, style};
@@ -30,18 +30,21 @@ pub fn replace(
 pub fn replace_route(workbook: &Workbook, lab: &Lab, sources: &Sources) -> Result<(), Error> {
     let package = workbook.lab_folder(&lab.name);
     let starter = skeleton::derive(&workbook.solution_folder(&lab.name))?;
-    let others = lab.route.other().own_files(&starter);
+    let yours = learner_sources::with_unused_texts(&package);
+    // The starter knows the other route's files even if the learner's `lib.rs` is broken.
+    let other = lab.route.other();
+    let others = &other.own_files(&starter) | &other.own_files(&yours);
+    let is_spared = |path: &Path| others.iter().any(|other| modules::is_within(path, other));
 
     let mut files = learner_sources::to_files(sources);
-    for path in learner_sources::with_unused_texts(&package).into_keys() {
-        if others.iter().any(|other| modules::is_within(&path, other)) {
-            let file = package.join(&path);
-            files.insert(path, fs::read(&file).map_err(Error::file("read", &file))?);
-        }
+    for path in yours.into_keys().filter(|path| is_spared(path)) {
+        let file = package.join(&path);
+        files.insert(path, fs::read(&file).map_err(Error::file("read", &file))?);
     }
 
     let remove_others = true;
-    replace(workbook, &lab.name, &files, remove_others)
+    replace(workbook, &lab.name, &files, remove_others)?;
+    merge_base::restart(&workbook.root, &lab.name, starter, is_spared)
 }
 
 /// Backs up the package's `src` under `name`, and prints where the backup is.

@@ -11,9 +11,10 @@ pub mod lock_file;
 pub mod manifests;
 pub mod programs;
 
-use crate::workbook::manifest::Lab;
+use crate::workbook::manifest::{Lab, WHOLE_INTRODUCTION};
 use crate::workbook::{Workbook, standing};
 use lab::error::Error;
+use lab::route::Route;
 use std::fmt::Write;
 use std::fs;
 use std::path::Path;
@@ -100,6 +101,15 @@ fn readme(workbook: &Workbook, lab: &Lab) -> String {
             None => format!("{number}."),
         };
         let _ = writeln!(text, "{bullet} [{}](../../{page}): {files}", stage.title);
+    }
+
+    let introduction = format!("book/src/{name}/{WHOLE_INTRODUCTION}");
+    if lab.route == Route::Guided && workbook.root.join(&introduction).is_file() {
+        let _ = writeln!(
+            text,
+            "\nThat's the guided route. On [the whole route](../../{introduction}), you start from \
+             an empty file instead."
+        );
     }
 
     let first_target = lab

@@ -2,8 +2,8 @@
 //! base until it can merge that lab.
 
 use lab::error::Error;
+use lab::skeleton::{self, Sources};
 use std::fs;
-use std::io::ErrorKind;
 use std::path::Path;
 
 /// Returns the directory relative to the workbook's root, with a trailing `/`.
@@ -11,14 +11,26 @@ pub fn dir(lab: &str) -> String {
     format!(".lab/merge-base/{lab}/")
 }
 
-/// Deletes the merge base. Call this when the lab starts over from the current skeleton or
-/// reference solution.
-pub fn remove(root: &Path, lab: &str) -> Result<(), Error> {
+/// Makes the current `starter` the base of all files that aren't spared. Call this when they start
+/// over from that or from the reference solution.
+pub fn restart(
+    root: &Path,
+    lab: &str,
+    mut starter: Sources,
+    is_spared: impl Fn(&Path) -> bool,
+) -> Result<(), Error> {
     let base = root.join(dir(lab));
-    match fs::remove_dir_all(&base) {
-        Err(error) if error.kind() != ErrorKind::NotFound => {
-            Err(Error::file("remove", &base)(error))
-        }
-        _ => Ok(()),
+    if !base.join("src").is_dir() {
+        return Ok(());
     }
+
+    let mut spared = skeleton::read_sources(&base)?;
+    spared.retain(|path, _| is_spared(path));
+    if spared.is_empty() {
+        // Without a saved base, an update derives it from the reference.
+        return fs::remove_dir_all(&base).map_err(Error::file("remove", &base));
+    }
+    starter.retain(|path, _| !is_spared(path));
+    starter.extend(spared);
+    skeleton::lay(&base, &starter)
 }

@@ -98,11 +98,17 @@ pub fn publish(
         Some(old) => (Some(old.current), old.labs),
         None => (None, Vec::new()),
     };
-    labs.retain(|result| workbook.labs.iter().any(|lab| lab.name == result.lab));
+    // After a switch of routes, a lab's results are about other code.
+    let is_current = |result: &LabResult| {
+        let route = result.route.as_deref().unwrap_or("guided");
+        let mut labs = workbook.labs.iter();
+        labs.any(|lab| lab.name == result.lab && lab.route.to_string() == route)
+    };
+    labs.retain(is_current);
     if !labs.iter().any(|result| result.lab == lab.name) {
         labs.push(LabResult {
             lab: lab.name.clone(),
-            route: None,
+            route: lab.route_name(),
             points: Points::default(),
             max: lab.points(),
             stages: Vec::new(),
@@ -135,8 +141,8 @@ pub fn publish(
     durable::replace(&path, text.as_bytes())
 }
 
-/// Discards all results. Call this when the learner switches routes, or joins or leaves the short
-/// course, because the results were for different code.
+/// Discards all results. Call this when the learner joins or leaves the short course, because the
+/// results were for different code.
 pub fn reset(
     workbook: &Workbook,
     lab: &Lab,

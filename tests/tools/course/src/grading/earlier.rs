@@ -94,7 +94,7 @@ pub fn build_course(
         .assignment
         .as_ref()
         .and_then(|assignment| assignment.title.clone());
-    let lab = workbook.lab(&options.lab)?;
+    let lab = &workbook.read_lab(&options.lab, options.route.unwrap_or_default())?;
     let chapters = lab
         .stages
         .iter()

@@ -15,6 +15,7 @@ use crate::results::record::{Graded, Record, StagePoints, Status};
 use crate::submissions::selection;
 use crate::submissions::skeleton::{OWN_TESTS, Skeleton, Work};
 use lab::error::Error;
+use lab::route::Route;
 use lab_core::exec::sandbox::{self, Sandbox};
 use lab_core::exec::{launcher, process};
 use lab_core::report::seed_key::SeedKey;
@@ -90,6 +91,7 @@ impl<'a> Grader<'a> {
         let copy = CleanCopy::claim(workbook, &lab.name, &stages, sandbox.as_ref())?;
         let copy_path = copy.workbook_dir().display().to_string();
         let toolchain = grade::toolchain();
+        let assigned = format!("{stages} {:?}", options.route);
 
         let changed = checksums::changed(workbook)?;
         let mut patched_files = program::patched_files(&lab.name).to_vec();
@@ -99,7 +101,7 @@ impl<'a> Grader<'a> {
             graded_tests: GradedTests::read(&workbook.graded_folder(&lab.name))?,
             release_hash: clean_copy::release_hash(
                 workbook,
-                &[&toolchain, &lab.name, &stages.to_string(), &copy_path],
+                &[&toolchain, &lab.name, &assigned, &copy_path],
             )?,
             in_handout: options.in_handout,
             time_limit: options.time_limit,
@@ -137,9 +139,20 @@ impl<'a> Grader<'a> {
             "compiling the shared code and grading the reference solution, once for the whole \
              class …"
         );
+        // A hidden test may use a name that only one route has.
+        for route in [Route::Whole, Route::Guided] {
+            if self.skeleton.accepts(route) {
+                self.grade_reference(route)?;
+            }
+        }
+        self.copy.save_as_template(&self.release_hash)
+    }
+
+    /// Fails unless our solution for `route` earns full points.
+    fn grade_reference(&self, route: Route) -> Result<(), Error> {
         let reference =
             lab::skeleton::read_sources(&self.workbook.solution_folder(&self.lab.name))?;
-        let mut files = learner_sources::to_files(&reference);
+        let mut files = learner_sources::to_files(&route.select(reference));
         if let Some(own_tests) = self.skeleton.files.get(Path::new(OWN_TESTS)) {
             files.insert(OWN_TESTS.into(), own_tests.clone());
         }
@@ -158,8 +171,12 @@ impl<'a> Grader<'a> {
             Some(report) => reference::describe_failure(report, self.lab),
         };
         if let Some(reason) = failure {
+            let on_route = match route {
+                Route::Guided => "",
+                Route::Whole => "on the whole route, ",
+            };
             return Err(Error::Environment(format!(
-                "no student was graded, because {reason}. See the log in {}",
+                "no student was graded, because {on_route}{reason}. See the log in {}",
                 self.copy.log_path().display()
             )));
         }
@@ -168,12 +185,13 @@ impl<'a> Grader<'a> {
             "the reference earned full points in {:.0} s",
             output.seconds
         );
-        self.copy.save_as_template(&self.release_hash)
+        Ok(())
     }
 
     /// Grades `work`. `name` says where in the student's uploads it was found.
     pub fn grade(&self, name: String, mut work: Work) -> Result<Graded, Error> {
-        if let Some(route) = self.skeleton.unassigned_route(&work) {
+        let route = work.route();
+        if !self.skeleton.accepts(route) {
             let reason = format!(
                 "this work takes the {route} route, but the {} route is assigned",
                 route.other()

@@ -88,7 +88,8 @@ pub fn copies<'f>(files: &[&'f SourceFile], skeleton: &Skeleton) -> (Copies, Vec
             .iter()
             .filter(|dir| file.path.starts_with(dir))
             .max_by_key(|dir| dir.len());
-        let known = locate(parent(file), &name(file), skeleton);
+        let known = locate_on_whole_route(file, files, skeleton)
+            .or_else(|| locate(parent(file), &name(file), skeleton));
         let (root, path) = match (lib_dir, known) {
             // A file of the lab goes back to its path in the skeleton, unless that's in a
             // subdirectory of `src` and another file is already there.
@@ -128,6 +129,35 @@ fn in_src(path: &[String]) -> PathBuf {
     let path = Path::new("src").join(path.iter().collect::<PathBuf>());
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     path.with_file_name(base_name(&name))
+}
+
+/// Like [`locate`], for a file of the whole route. Those often have the same names as guided ones,
+/// so we go by the directory `whole` next to a `whole.rs`, or else by the file's functions.
+fn locate_on_whole_route<'f>(
+    file: &'f SourceFile,
+    files: &[&SourceFile],
+    skeleton: &Skeleton,
+) -> Option<(&'f [String], PathBuf)> {
+    let is_in_module = |depth: &usize| {
+        let module = [format!("{}.rs", file.path[*depth])];
+        let path = [&file.path[..*depth], &module].concat();
+        skeleton.whole_files.contains(&in_src(&module))
+            && files.iter().any(|other| other.path == path)
+    };
+    if let Some(depth) = (0..parent(file).len()).rfind(is_in_module) {
+        return Some((&file.path[..depth], in_src(&file.path[depth..])));
+    }
+
+    let name = base_name(file.path.last()?);
+    let bytes = file.content.as_ref().ok()?;
+    let is_meant = |path: &&PathBuf| path.ends_with(&name) && skeleton.may_be_file(path, bytes);
+    let path = skeleton.whole_files.iter().find(is_meant)?;
+    let dir = parent(file);
+    let root = match dir.split_last() {
+        Some((last, above)) if path.with_file_name("").ends_with(last) => above,
+        _ => dir,
+    };
+    Some((root, path.clone()))
 }
 
 /// Finds the skeleton's file that best matches `dir/name`. Returns the root directory of the copy

@@ -5,10 +5,9 @@
 
 use crate::text::folded;
 use lab::error::Error;
-use lab::modules::LIBRARY;
-use lab::route::{self, Route};
+use lab::modules::{LIBRARY, is_within};
+use lab::route::Route;
 use lab::rust_text;
-use lab::skeleton::Sources;
 use lab_core::source::learner_sources::{self, Files};
 use lab_core::workbook::checksums;
 use lab_core::workbook::checksums::earlier::{self, Earlier};
@@ -40,6 +39,9 @@ pub struct Skeleton {
     pub lab: String,
     /// The starter files, by their path in `labs/LAB`.
     pub files: Files,
+    /// The files that only one route compiles.
+    guided_files: BTreeSet<PathBuf>,
+    pub whole_files: BTreeSet<PathBuf>,
     other_labs: Vec<String>,
     /// The workbook's directories in which we don't look for work on this lab, such as `tests/sim`.
     pub provided_dirs: BTreeSet<String>,
@@ -59,13 +61,14 @@ pub struct Work {
 }
 
 impl Skeleton {
-    /// Derives the starter code, with only the assigned `route` if there is one.
+    /// Derives the starter code. If a `route` is assigned, its `lib.rs` only has that one.
     pub fn new(workbook: &Workbook, lab: &str, route: Option<Route>) -> Result<Skeleton, Error> {
-        let mut sources = lab::skeleton::derive(&workbook.solution_folder(lab))?;
-        if let Some(route) = route {
-            sources = route.select_for_good(sources);
-        }
+        let sources = lab::skeleton::derive(&workbook.solution_folder(lab))?;
         let mut files = learner_sources::to_files(&sources);
+        if let Some(route) = route {
+            let handed_out = route.select_for_good(sources.clone());
+            files.extend(learner_sources::to_files(&handed_out));
+        }
         let starter_tests = workbook.graded_folder(lab).join("mine.rs");
         if starter_tests.is_file() {
             let bytes = fs::read(&starter_tests).map_err(Error::file("read", &starter_tests))?;
@@ -79,6 +82,8 @@ impl Skeleton {
         Ok(Skeleton {
             lab: lab.to_string(),
             files,
+            guided_files: Route::Guided.own_files(&sources),
+            whole_files: Route::Whole.own_files(&sources),
             other_labs: names.filter(|other| other != lab).collect(),
             provided_dirs: provided_dirs(&workbook.root, lab)?,
             functions: functions.collect(),
@@ -86,12 +91,41 @@ impl Skeleton {
         })
     }
 
-    /// Returns the route that `work` takes, if the starter code only has the other one.
-    pub fn unassigned_route(&self, work: &Work) -> Option<Route> {
+    /// Returns true if students may take `route`.
+    pub fn accepts(&self, route: Route) -> bool {
         let starter = library(&self.files);
-        let taken = Route::in_library(&library(&work.files));
-        let is_offered = |route: Route| route.switch_on(&starter).is_some();
-        (is_offered(taken.other()) && !is_offered(taken)).then_some(taken)
+        let has_block = |route: Route| route.switch_on(&starter).is_some();
+        has_block(route) || (route == Route::Guided && !has_block(Route::Whole))
+    }
+
+    /// Switches the whole route on if that's what a student without a `lib.rs` worked on. Adds a
+    /// doubt if the work may be on the route that's off.
+    fn settle_route(&self, work: &mut Work) {
+        if work.is_partial()
+            && self.has_work_on(Route::Whole, work)
+            && let Some(switched) = Route::Whole.switch_on(&library(&self.files))
+        {
+            work.files.insert(LIBRARY.into(), switched.into_bytes());
+        }
+
+        let taken = work.route();
+        let other = taken.other();
+        let is_certain = !work.is_partial() && self.has_work_on(taken, work);
+        if !is_certain && self.has_work_on(other, work) {
+            work.doubts.push(format!(
+                "the {taken} route was graded, but there's work on the {other} route"
+            ));
+        }
+    }
+
+    fn has_work_on(&self, route: Route, work: &Work) -> bool {
+        let files = match route {
+            Route::Guided => &self.guided_files,
+            Route::Whole => &self.whole_files,
+        };
+        let is_edited =
+            |path: &PathBuf| work.handed_in.contains(path) && self.is_changed(work, path);
+        files.iter().any(is_edited)
     }
 
     pub fn is_other_lab(&self, name: &str) -> bool {
@@ -107,13 +141,18 @@ impl Skeleton {
     }
 
     /// Returns true if the student's files define at least half of the functions that the skeleton
-    /// has in the same files. This distinguishes a renamed copy of the lab from other Rust code.
+    /// has in the same modules. This distinguishes a renamed copy of the lab from other Rust code.
     pub fn resembles(&self, work: &Work) -> bool {
         let mut expected = 0;
         let mut found = 0;
         for path in &work.handed_in {
-            if let (Some(starter), Some(bytes)) = (self.functions.get(path), work.files.get(path)) {
-                let defined = function_names(&String::from_utf8_lossy(bytes));
+            if let Some(starter) = self.functions.get(path) {
+                let defined: BTreeSet<String> = work
+                    .files
+                    .iter()
+                    .filter(|(file, _)| work.handed_in.contains(*file) && is_within(file, path))
+                    .flat_map(|(_, bytes)| function_names(&String::from_utf8_lossy(bytes)))
+                    .collect();
                 expected += starter.len();
                 found += starter.intersection(&defined).count();
             }
@@ -125,10 +164,14 @@ impl Skeleton {
     /// the lab's files.
     pub fn may_be_work(&self, bytes: &[u8]) -> bool {
         let defined = function_names(&String::from_utf8_lossy(bytes));
-        self.functions.values().any(|starter| {
-            let found = starter.intersection(&defined).count();
-            found > 0 && 2 * found >= starter.len()
-        })
+        let mut starters = self.functions.values();
+        starters.any(|starter| has_half_of(&defined, starter))
+    }
+
+    /// Returns true if a file defines at least half of the functions of the lab's file at `path`.
+    pub fn may_be_file(&self, path: &Path, bytes: &[u8]) -> bool {
+        let defined = function_names(&String::from_utf8_lossy(bytes));
+        has_half_of(&defined, &self.functions[path])
     }
 
     /// Returns the file that a misnamed one may be meant as, such as `src/table.rs` for `Table.txt`
@@ -180,15 +223,6 @@ impl Skeleton {
     /// Completes a student's `files` with the skeleton's.
     pub fn complete(&self, mut files: Files) -> Work {
         let handed_in: BTreeSet<PathBuf> = files.keys().cloned().collect();
-        // Without a `lib.rs`, the files that the student changed tell us their route.
-        if !handed_in.contains(Path::new(LIBRARY)) {
-            let mut changed = files.clone();
-            changed.retain(|path, _| !is_same_file(&files, &self.files, path));
-            let mut sources = route::overlay(&texts(&self.files), texts(&changed));
-            let library = sources.remove_entry(Path::new(LIBRARY));
-            files.extend(library.map(|(path, text)| (path, text.into_bytes())));
-        }
-
         for (path, bytes) in &self.files {
             // The student may have turned `a.rs` into `a/mod.rs`, or the other way around.
             let alternative = if path.ends_with("mod.rs") {
@@ -200,15 +234,22 @@ impl Skeleton {
                 files.entry(path.clone()).or_insert_with(|| bytes.clone());
             }
         }
-        Work {
+
+        let mut work = Work {
             files,
             handed_in,
             doubts: Vec::new(),
-        }
+        };
+        self.settle_route(&mut work);
+        work
     }
 }
 
 impl Work {
+    pub fn route(&self) -> Route {
+        Route::in_library(&library(&self.files))
+    }
+
     /// Returns true if the student only submitted individual files, which we assume if `lib.rs` is
     /// missing.
     pub fn is_partial(&self) -> bool {
@@ -226,13 +267,6 @@ impl Work {
             paths.filter(|path| is_compiled(path)).all(is_same)
         }
     }
-}
-
-fn texts(files: &Files) -> Sources {
-    files
-        .iter()
-        .map(|(path, bytes)| (path.clone(), String::from_utf8_lossy(bytes).into()))
-        .collect()
 }
 
 fn library(files: &Files) -> Cow<'_, str> {
@@ -273,6 +307,11 @@ pub fn is_same_text(a: &[u8], b: &[u8]) -> bool {
         text.iter().filter(|byte| !byte.is_ascii_whitespace())
     }
     a == b || visible(a).eq(visible(b))
+}
+
+fn has_half_of(defined: &BTreeSet<String>, starter: &BTreeSet<String>) -> bool {
+    let found = starter.intersection(defined).count();
+    found > 0 && 2 * found >= starter.len()
 }
 
 fn function_names(source: &str) -> BTreeSet<String> {

@@ -30,6 +30,11 @@ impl Lab {
         self.stages.iter().any(|stage| stage.whole.is_some())
     }
 
+    /// Returns the route as reports name it, or `None` if there's no choice.
+    pub fn route_name(&self) -> Option<String> {
+        self.has_routes().then(|| self.route.to_string())
+    }
+
     /// Adapts a lab that was just read to `route`.
     pub fn take_route(&mut self, route: Route) {
         if route == Route::Whole && self.has_routes() {
