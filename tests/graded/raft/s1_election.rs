@@ -7,7 +7,7 @@ mod runs;
 mod short_course;
 
 use crate::support::*;
-use dist_raft::{Config, Entry, Index, Membership, Msg, Payload, RequestVote, Role, Term, Vote};
+use dist_raft::{Config, Index, Membership, Msg, RequestVote, Role, Term, Vote};
 use node::Addr;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Scenario, Strike, grade, ms};

@@ -9,8 +9,7 @@ mod short_course;
 
 use crate::support::*;
 use dist_raft::{
-    AppendResult, Appended, Config, Entry, Index, Membership, Msg, Op, Payload, Ret, Role, Term,
-    Timer,
+    AppendResult, Appended, Config, Entry, Index, Msg, Op, Payload, Ret, Role, Term, Timer,
 };
 use node::Addr;
 use sim::explore::{Budget, Scope};

@@ -25,7 +25,7 @@ fn leads_alone(stage: u32) -> Alone<Kv> {
     let mut one = Alone::boot(S1, diskless(kv(stage, &THREE)));
     one.fire(ELECTION);
     one.hear(S2, vote(1, true));
-    one.hear(S2, matched(1, 1));
-    one.hear(S3, matched(1, 1));
+    one.ack(S2, 1);
+    one.ack(S3, 1);
     one
 }

@@ -2,14 +2,14 @@
 
 mod compaction;
 mod installation;
-mod members;
 mod one_server;
 mod runs;
 
+use crate::support::snapshots::*;
 use crate::support::*;
 use dist_raft::{
-    Command, Config, Entry, Index, InstallSnapshot, Kv, KvConfig, KvRet, Membership, Msg, Op,
-    Payload, Ret, SnapshotResult, SnapshotTaken, State, Term,
+    Config, Index, Kv, KvConfig, KvRet, Membership, Msg, Op, Ret, SnapshotResult, SnapshotTaken,
+    State, Term,
 };
 use node::Addr;
 use sim::disk::Kept;
@@ -100,40 +100,6 @@ fn all_have(w: &mut Shop, servers: &[Addr], n: u64) {
 
 fn is_snapshot(msg: &Msg) -> bool {
     matches!(msg, Msg::InstallSnapshot(_))
-}
-
-/// A server without a disk, configured for this stage.
-fn server(me: Addr) -> One {
-    let cfg = Config { durable: false, chunk_bytes: 4, ..Config::of_stage(5, THREE) };
-    let mut one = One::boot(me, cfg);
-    one.ask(Op::Watch);
-    one
-}
-
-fn compact(one: &mut One, index: u64) -> Vec<Ret> {
-    let image = Command::from(format!("image {index}").as_str());
-    let index = Index(index);
-    one.ask(Op::Compact { index, image }).0
-}
-
-/// Index and term of the snapshot, and the terms of the entries after it.
-fn shape(one: &One) -> (u64, u64, Vec<u64>) {
-    let view = one.view();
-    (view.snapshot_index.0, view.snapshot_term.0, terms(&view))
-}
-
-/// A chunk of S1's snapshot up to (index, term).
-fn piece(label: (u64, u64), offset: u64, data: &str, done: bool) -> Msg {
-    Msg::InstallSnapshot(InstallSnapshot {
-        term: Term(3),
-        last_included_index: Index(label.0),
-        last_included_term: Term(label.1),
-        membership: Membership::of(THREE),
-        offset,
-        data: data.as_bytes().to_vec(),
-        done,
-        round: 1,
-    })
 }
 
 #[track_caller]

@@ -4,6 +4,7 @@
 mod change_rules;
 mod changes;
 mod handover;
+mod latest;
 mod leases;
 mod prevote;
 mod runs;
@@ -12,7 +13,7 @@ mod stable_leader;
 use crate::support::*;
 use dist_raft::{
     AppendResult, Change, Config, Conflict, Entry, Index, Kv, KvConfig, KvOp, KvRet, Membership,
-    Msg, Op, Payload, Raft, Refusal, Ret, Role, Term, Timer, Vote,
+    Msg, Op, Payload, Raft, Refusal, Ret, Role, Term, Vote,
 };
 use node::Addr;
 use sim::explore::{Budget, Scope};
@@ -26,9 +27,11 @@ fn all() -> (Safety, Told, UsableConfigs) {
     Default::default()
 }
 
-/// A hint for when a change never finishes, even though its entry is committed.
-const NEVER_DONE: &str = "(`heard_follower` finishes a change if task 2.6 passes the commit index \
-     from before the reply)";
+/// Longer than any lease, but shorter than the minimum election timeout, so that a leader has no
+/// reason to step down yet.
+const AFTER_LEASE: Duration = ms(148);
+/// Long enough for any leader to notice that no majority answers, or to give up on a transfer.
+const A_WHILE: Duration = ms(600);
 
 /// An operator asks `leader` for a change, which must be committed.
 #[track_caller]
@@ -37,11 +40,10 @@ fn change(w: &mut Play, leader: Addr, change: Change) {
     beat(w, leader);
     let answer = w.answer(id).cloned();
     let done = matches!(answer, Some(Ret::Changed { .. }));
-    let hint = if answer.is_none() { NEVER_DONE } else { "" };
     w.expect(
         done,
         format!(
-            "S{} leads, but it answered {change:?} with {answer} {hint}",
+            "S{} leads, but it answered {change:?} with {answer}",
             leader.0,
             answer = shown(&answer)
         ),
@@ -56,13 +58,15 @@ fn voters(w: &Play, server: Addr) -> Vec<Addr> {
     see(w, server).membership.voters.into_iter().collect()
 }
 
-/// S1 leads term 1 of these voters. The clock does not advance.
+/// S1 leads term 1 of these voters. Its clock only advances when the test says so.
 fn leader(voters: &[Addr]) -> Alone<Raft> {
     leader_with(Config::of_stage(6, voters.iter().copied()), voters)
 }
 
 fn leader_with(cfg: Config, voters: &[Addr]) -> Alone<Raft> {
+    let timeout = cfg.election_timeout.start;
     let mut one: Alone<Raft> = Alone::boot(S1, Config { durable: false, ..cfg });
+    one.wait(timeout);
     one.fire(ELECTION);
     for voter in &voters[1..] {
         one.hear(*voter, pre_voted(1, true));
@@ -76,15 +80,21 @@ fn leader_with(cfg: Config, voters: &[Addr]) -> Alone<Raft> {
 /// S1 leads S2 and S3. S4 and S5 are learners, and have the whole log of three entries.
 fn leader_with_learners() -> Alone<Raft> {
     let mut one = leader(&THREE);
-    one.hear(S2, matched(1, 1));
+    one.ack(S2, 1);
     for (learner, index) in [(S4, 2), (S5, 3)] {
         asks(&mut one, Change::AddLearner(learner));
-        one.hear(S2, matched(1, index));
+        one.ack(S2, index);
     }
     for learner in [S4, S5] {
-        one.hear(learner, matched(1, 3));
+        one.ack(learner, 3);
     }
     one
+}
+
+/// Sends a read, and returns whether it's confirmed without a round.
+fn has_lease(one: &mut Alone<Raft>) -> bool {
+    let (read, _) = one.ask(Op::Read);
+    matches!(one.answer(read), Some(Ret::ReadAt { .. }))
 }
 
 fn pre_voted(term: u64, vote_granted: bool) -> Msg {

@@ -7,6 +7,7 @@ fn a_new_server_waits_and_enters_a_later_term() {
     grade("Figure 2", |t| {
         let mut server = one(&THREE, &[]);
         t.check(server.waits_for(ELECTION), "a new server should start its election timer");
+        t.same(server.view().membership, Membership::of(THREE), "the members in its view");
         server.hear(S2, append(5, (0, 0), Vec::new(), 0));
         server.hear(S3, append(3, (0, 0), Vec::new(), 0));
         t.same(server.view().current_term, Term(5), "the term after heartbeats from terms 5 and 3");

@@ -20,6 +20,10 @@ fn three_servers_agree_on_a_log() {
                     vec!["a".into(), "b".into(), "c".into()],
                     format!("the committed commands that {server} has reported"),
                 );
+                let is_role = |ret: &&Ret| matches!(ret, Ret::Role { .. });
+                let role = w.answers(watch).into_iter().rfind(is_role).cloned();
+                let wanted = Ret::Role { leader: Some(S1), term: Term(1), mine: server == S1 };
+                w.same(role, Some(wanted), format!("the last role that {server} has reported"));
             }
             let id = w.op(S2, Op::Propose("d".into()));
             let seen = w.answer(id).cloned();
@@ -159,12 +163,15 @@ fn a_heartbeat_commits_no_more_than_it_proves() {
             w.heal();
             w.fire(S2, &HEARTBEAT);
             w.deliver(S2, S1, is_append);
-            w.same(
-                see(w, S1).commit_index.0.min(2),
-                1,
-                "S1's commit index, which may be at most 1 because its second entry differs from \
-                 the leader's",
-            );
+            // A heartbeat may also bring the entries that S1 is missing.
+            if commands(&see(w, S1)).get(1).is_some_and(|second| second == "b") {
+                w.same(
+                    see(w, S1).commit_index.0.min(2),
+                    1,
+                    "S1's commit index, which may be at most 1 because its second entry differs \
+                     from the leader's",
+                );
+            }
             w.release(S2, S1);
             beat(w, S2);
             let wanted = ["a", "d", "e"].map(String::from).to_vec();

@@ -28,7 +28,7 @@ fn a_follower_replaces_conflicting_entries() {
 #[test]
 fn a_leader_goes_back_after_a_conflict() {
     grade("G-I13 Progress", |t| {
-        // An election in stage 2 would need task 2.7.
+        // An election in stage 2 may need the commit rule, which comes later.
         let cfg = Config { initial_log: entries(1, &[1, 1, 4]), ..Config::of_stage(1, THREE) };
         let mut leader = One::boot(S1, cfg);
         leader.fire(ELECTION);

@@ -125,7 +125,10 @@ fn follower_case(
             // Accept any conflict here. What matters is whether the leader can use it to find where
             // the logs match.
             Some((_, told @ AppendResult::Conflict(_))) => (told, 0),
-            _ => (AppendResult::OldTerm, 0),
+            other => {
+                let text = format!("{}: its answer is {}, not a conflict", case(), shown(&other));
+                return t.check(false, text);
+            }
         },
     };
     t.same(answer(&sent), Some((Term(4), result)), format!("{}: its answer", case()));
@@ -169,7 +172,6 @@ fn requests_come_in_any_order() {
                 }
             }
         }
-        a_membership_goes_with_its_entry(t);
         a_leader_is_followed_whatever_the_log_says_of_it(t);
     });
 }
@@ -186,45 +188,6 @@ fn a_leader_is_followed_whatever_the_log_says_of_it(t: &mut sim::Test) {
         let matches = Some((Term(3), AppendResult::Match(Index(1))));
         t.same(answer(&sent), matches, format!("{case}: S2's reply"));
         t.same(terms(&follower.view()), vec![2], format!("{case}: S2's log"));
-    }
-}
-
-/// An entry of term 2 names four members. It is deleted, because it conflicts with an entry of a
-/// later leader, or comes after one that does. Then the previous membership is in force again.
-fn a_membership_goes_with_its_entry(t: &mut sim::Test) {
-    let of = |servers: &[Addr]| Membership::of(servers.iter().copied());
-    let four = Entry { term: Term(2), payload: Payload::Config(of(&FIVE[..4])) };
-    for before in 0..=2 {
-        for behind in 0..=1 {
-            // The log has entries from term 1, then the membership, and then more entries from
-            // term 2.
-            let mut log = entries(1, &[1, 1][..before]);
-            let at = before as u64 + 1;
-            let mut follower = one(S2, &THREE, &[]);
-            log.push(four.clone());
-            log.extend(entries(at + 1, &[2][..behind]));
-            follower.hear(S1, append(2, (0, 0), log, 0));
-            let case = format!(
-                "entry {at} lists four members, and {behind} entries follow it: the members"
-            );
-            let seen = |one: &One| (one.view().membership, one.view().membership_index);
-            t.same(seen(&follower), (of(&FIVE[..4]), Index(at)), case.clone());
-            for from in 0..=before as u64 {
-                // An entry after `from` conflicts: the one with the membership, or one before it.
-                let mut follower = follower.clone();
-                let sent = entries(from + 1, &[3]);
-                let prev = (from, u64::from(from > 0));
-                follower.hear(S3, append(3, prev, sent, 0));
-                t.same(
-                    seen(&follower),
-                    (of(&THREE), Index(0)),
-                    format!(
-                        "{case}, after the leader of term 3 sent a different entry for index \
-                         {from} + 1"
-                    ),
-                );
-            }
-        }
     }
 }
 
@@ -279,68 +242,7 @@ fn a_leader_commits_what_a_majority_has() {
                 }
             }
         }
-        a_leader_commits_nothing_alone(t);
-        a_learner_commits_nothing(t);
-        the_latest_voters_commit(t);
     });
-}
-
-/// A commit needs a majority of the voters in the latest membership entry, committed or not.
-fn the_latest_voters_commit(t: &mut sim::Test) {
-    for (before, now) in CHANGES {
-        let voters = Membership::of(now.iter().copied());
-        let mut leader = One::boot(S1, with_entry(2, before, voters));
-        leader.fire(ELECTION);
-        for voter in [S2, S3] {
-            leader.hear(voter, vote(2, true));
-        }
-        leader.ask(Op::Propose("new".into()));
-        for (copies, server) in (2..).zip([S2, S3]) {
-            leader.hear(server, matched(2, 2));
-            let text = format!(
-                "S1's commit index with {copies} copies of entry 2; the cluster had {} voters, \
-                 and entry 1 lists {}",
-                before.len(),
-                now.len()
-            );
-            let commit = if copies * 2 > now.len() { 2 } else { 0 };
-            t.same(leader.view().commit_index, Index(commit), text);
-        }
-    }
-}
-
-/// S1 has removed itself from a cluster of two. It leads until this is committed, which only S2 can
-/// do.
-fn a_leader_commits_nothing_alone(t: &mut sim::Test) {
-    let members = Payload::Config(Membership::of([S2]));
-    let initial_log = vec![Entry { term: Term(1), payload: members }];
-    let mut leader = One::boot(S1, Config { initial_log, ..Config::of_stage(2, [S1, S2]) });
-    leader.fire(ELECTION);
-    leader.hear(S2, vote(2, true));
-    leader.ask(Op::Propose("new".into()));
-    let seen = (leader.view().leads(), leader.view().commit_index);
-    let text =
-        "whether S1 leads, and its commit index, when S2 is the only voter and has no entry yet";
-    t.same(seen, (true, Index(0)), text);
-}
-
-/// S4 and S5 are learners: they get the log and do not vote.
-fn a_learner_commits_nothing(t: &mut sim::Test) {
-    let mut cfg = Config::of_stage(2, THREE);
-    cfg.initial.learners = [S4, S5].into();
-    let mut leader = One::boot(S1, cfg);
-    leader.fire(ELECTION);
-    leader.hear(S2, vote(1, true));
-    leader.ask(Op::Propose("new".into()));
-    for (server, commit) in [(S4, 0), (S5, 0), (S2, 1)] {
-        leader.hear(server, matched(1, 1));
-        let text = format!(
-            "S1's commit index after S{} has received the entry; S1, S2 and S3 are voters, and S4 \
-             and S5 are learners",
-            server.0
-        );
-        t.same(leader.view().commit_index, Index(commit), text);
-    }
 }
 
 #[test]
@@ -391,20 +293,6 @@ fn a_leader_counts_answers_of_its_own_term() {
             Index(3),
             "the commit index of a leader that has stepped down",
         );
-        // A reply can arrive long after its sender has left the cluster.
-        let mut leader = leader_of(&THREE, &[1, 1]);
-        let before = leader.view();
-        let sent = leader.hear(S4, matched(before.current_term.0, 2));
-        t.same(
-            leader.view(),
-            before,
-            "the leader's state after a reply from S4, which isn't a member",
-        );
-        t.same(
-            sent,
-            vec![],
-            "the messages that the leader sends after a reply from S4, which isn't a member",
-        );
         an_answer_counts_after_the_next_heartbeat(t);
     });
 }
@@ -421,17 +309,17 @@ fn an_answer_counts_after_the_next_heartbeat(t: &mut sim::Test) {
 }
 
 /// Fires `rounds` heartbeats, and after each one lets the leader and the follower exchange messages
-/// until they go quiet. Returns the number of messages to the follower.
-fn talk(leader: &mut One, follower: &mut One, rounds: usize) -> usize {
-    let mut said = 0;
+/// until they go quiet. Returns the messages to the follower.
+fn talk(leader: &mut One, follower: &mut One, rounds: usize) -> Vec<Msg> {
+    let mut said = Vec::new();
     for _ in 0..rounds {
         let mut sent = leader.fire(HEARTBEAT);
         while let Some((to, msg)) = (!sent.is_empty()).then(|| sent.remove(0)) {
             if to != S2 {
                 continue;
             }
-            said += 1;
-            if said > 500 {
+            said.push(msg.clone());
+            if said.len() > 500 {
                 return said;
             }
             for (_, back) in follower.hear(S1, msg) {
@@ -451,7 +339,7 @@ fn a_follower_with_any_log_catches_up() {
             leader.fire(ELECTION);
             leader.hear(S3, vote(4, true));
             let mut follower = one(S2, &THREE, &log);
-            let said = talk(&mut leader, &mut follower, 8);
+            let said = talk(&mut leader, &mut follower, 8).len();
             let case = format!("a leader with log {theirs:?} and a follower with log {log:?}");
             t.check(said <= 500, format!("{case}: they never stop exchanging messages"));
             leader.ask(Op::Propose("new".into()));
@@ -462,5 +350,36 @@ fn a_follower_with_any_log_catches_up() {
             let wanted = (a.last_index(), a.last_index());
             t.same(seen, wanted, format!("{case}: both commit indexes at the end"));
         }
+        a_long_log_is_sent_in_parts(t);
     });
+}
+
+/// A real network limits the size of a message. A leader that sends everything at once can never
+/// catch up a follower that's further behind than that.
+fn a_long_log_is_sent_in_parts(t: &mut sim::Test) {
+    let max_bytes = 1_000;
+    let entry = |size| Entry { term: Term(1), payload: Payload::Command(vec![b'x'; size].into()) };
+    let initial_log = [400, 400, 400, 400, 5_000, 400, 400, 400].map(entry).into();
+    let mut leader = One::boot(S1, Config { max_bytes, initial_log, ..Config::of_stage(2, THREE) });
+    leader.fire(ELECTION);
+    leader.hear(S3, vote(2, true));
+    let mut follower = one(S2, &THREE, &[]);
+    let size = |entry: &Entry| match &entry.payload {
+        Payload::Command(command) => command.bytes().len(),
+        _ => 0,
+    };
+    for msg in talk(&mut leader, &mut follower, 20) {
+        let Msg::AppendEntries(request) = msg else { continue };
+        let sizes: Vec<usize> = request.entries.iter().map(size).collect();
+        // The limit is approximate, so the last entry may cross it.
+        let before_last: usize = sizes.iter().rev().skip(1).sum();
+        let text = format!(
+            "`max_bytes` is {max_bytes}, but the leader sent one request with commands of {sizes:?} \
+             bytes. A real server's network drops a message that's too large"
+        );
+        t.check(before_last <= max_bytes, text);
+    }
+    let text = "the length of the follower's log, when the leader has 8 entries and the fifth is \
+         larger than `max_bytes`";
+    t.same(follower.view().log.len(), 8, text);
 }

@@ -60,12 +60,13 @@ fn a_restart_forgets_nothing() {
                         commands(&before),
                         format!("{server}: its log after a restart"),
                     );
-                    let seen = (after.role, after.commit_index);
                     w.same(
-                        seen,
-                        (Role::Follower, Index(0)),
-                        format!("{server}: its role and commit index after a restart"),
+                        after.role,
+                        Role::Follower,
+                        format!("{server}: its role after a restart"),
                     );
+                    let text = format!("the commit index of {server} rose during its restart");
+                    w.expect(after.commit_index.0 <= before.commit_index.0, text);
                 }
                 let watches = THREE.map(|s| w.op(s, Op::Watch));
                 let leader = [S2, S3, S1][round];

@@ -72,7 +72,7 @@ fn a_damaged_record_stops_the_server() {
             );
             let begins = before.0.get(&name).map_or(0, |bytes| bytes.len());
             t.check(
-                said.contains(&begins.to_string()),
+                names_one_of(&said, begins..=at),
                 format!(
                     "{case}, but its message does not name {begins}, the byte at which the record \
                      starts: {said}"
@@ -81,6 +81,13 @@ fn a_damaged_record_stops_the_server() {
         }
         what_follows_a_torn_record_is_read(t);
     });
+}
+
+/// Whether `text` contains a number in `range`. An exact number would depend on how many records a
+/// design writes for one entry.
+fn names_one_of(text: &str, range: std::ops::RangeInclusive<usize>) -> bool {
+    let numbers = text.split(|c: char| !c.is_ascii_digit());
+    numbers.filter_map(|digits| digits.parse().ok()).any(|number| range.contains(&number))
 }
 
 /// A crash tears the record that is being written, the first or the second one of the log. The
@@ -106,7 +113,7 @@ fn what_follows_a_torn_record_is_read(t: &mut sim::Test) {
             let mut wanted = vec!["old entry".to_string(); whole];
             let mut again = One::boot_from(S1, cfg.clone(), files);
             t.same(commands(&again.view()), wanted.clone(), format!("{case}: the log"));
-            let told = again.notes.iter().any(|note| note.contains(&torn.to_string()));
+            let told = again.notes.iter().any(|note| names_one_of(note, 1..=torn));
             t.check(
                 told,
                 format!(
@@ -170,13 +177,15 @@ fn an_old_word_of_the_disk_counts_for_nothing() {
         leader.hear(S2, vote(3, true));
         let (_, asked) = leader.ask(Op::Propose("new".into()));
         leader.hear(S2, answer_to(&asked, 3, 2));
-        for _ in ["x", "y"] {
+        while leader.behind_sync().is_some_and(|msg| msg.term().0 < 3) {
             leader.disk_is_ready();
             let text = "S1's commit index when its disk has confirmed x and y from term 1, and \
                  only S2 has entry 2 from term 3";
             t.same(leader.view().commit_index, Index(0), text);
         }
-        leader.disk_is_ready();
+        let text = "S1's commit index when only S2 has entry 2 on its disk";
+        t.same(leader.view().commit_index, Index(0), text);
+        leader.disk_catches_up();
         t.same(
             leader.view().commit_index,
             Index(2),

@@ -2,7 +2,8 @@
 
 use super::*;
 
-/// A new server with an empty disk. It has not read the disk, which would need tasks 3.5 and 3.6.
+/// A new server with an empty disk. It boots without reading the disk, because that comes later in
+/// the stage.
 fn new_server(servers: &[Addr]) -> One {
     let mut server = One::boot(S1, Config::of_stage(2, servers.iter().copied()));
     server.enter_stage(3);

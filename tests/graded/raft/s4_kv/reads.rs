@@ -32,7 +32,7 @@ fn a_read_waits_for_answers_to_a_later_round() {
             None,
             "the reply to a read before any follower has answered its round",
         );
-        for round in before {
+        for round in before.iter().copied() {
             one.hear(S2, answered(round, 1));
             one.hear(S3, answered(round, 1));
         }
@@ -43,7 +43,11 @@ fn a_read_waits_for_answers_to_a_later_round() {
         );
         let sent = [sent, one.fire(HEARTBEAT)].concat();
         let round = rounds(&sent, S2).into_iter().max().unwrap_or_default();
-        t.check(round > 0, "no round of heartbeats started after the read arrived");
+        let is_new = before.iter().all(|earlier| round > *earlier);
+        t.check(
+            is_new,
+            "no round of heartbeats with a higher number started after the read arrived",
+        );
         one.hear(S2, answered(round, 1));
         let text = "the reply to a read after S2 has answered its round, while a later write isn't \
              committed";
@@ -71,7 +75,7 @@ fn a_read_counts_voters_once() {
             one.hear(voter, vote(1, true));
         }
         for follower in [S2, S3, S4, S5] {
-            one.hear(follower, matched(1, 1));
+            one.ack(follower, 1);
         }
         let (read, sent) = one.ask(get("x"));
         let sent = [sent, one.fire(HEARTBEAT)].concat();
@@ -90,30 +94,6 @@ fn a_read_counts_voters_once() {
             value(None),
             "the reply to a read after S1, S2 and S4, out of five voters, have answered its round",
         );
-        // Learners may still answer a leader that the voters have replaced.
-        let mut cfg = diskless(kv(4, &THREE));
-        cfg.raft.initial.learners = [S4, S5].into();
-        let mut one: Alone<Kv> = Alone::boot(S1, cfg);
-        one.fire(ELECTION);
-        one.hear(S2, vote(1, true));
-        one.hear(S2, matched(1, 1));
-        let (read, sent) = one.ask(get("x"));
-        let sent = [sent, one.fire(HEARTBEAT)].concat();
-        let round = rounds(&sent, S2).into_iter().max().unwrap_or_default();
-        for learner in [S4, S5] {
-            one.hear(learner, answered(round, 1));
-        }
-        t.same(
-            one.answer(read),
-            None,
-            "the reply to a read after only S1 and two learners have answered its round",
-        );
-        one.hear(S2, answered(round, 1));
-        t.same(
-            one.answer(read),
-            value(None),
-            "the reply to a read after S1 and S2, out of three voters, have answered its round",
-        );
         half_the_voters_confirm_no_read(t);
     });
 }
@@ -123,10 +103,11 @@ fn half_the_voters_confirm_no_read(t: &mut sim::Test) {
     for servers in [&FIVE[..2], &FIVE[..4]] {
         let mut one: Alone<Kv> = Alone::boot(S1, diskless(kv(4, servers)));
         one.fire(ELECTION);
-        for msg in [vote(1, true), matched(1, 1)] {
-            for other in &servers[1..] {
-                one.hear(*other, msg.clone());
-            }
+        for other in &servers[1..] {
+            one.hear(*other, vote(1, true));
+        }
+        for other in &servers[1..] {
+            one.ack(*other, 1);
         }
         let (read, sent) = one.ask(get("x"));
         let sent = [sent, one.fire(HEARTBEAT)].concat();
@@ -156,7 +137,7 @@ fn a_conflict_answers_a_round_too() {
         one.fire(ELECTION);
         let term = one.view().raft.current_term;
         one.hear(S3, vote(term.0, true));
-        one.hear(S3, matched(term.0, 2));
+        one.ack(S3, 2);
         let (read, sent) = one.ask(get("x"));
         let sent = [sent, one.fire(HEARTBEAT)].concat();
         let round = rounds(&sent, S2).into_iter().max().unwrap_or_default();
@@ -264,7 +245,7 @@ fn a_new_leader_knows_what_was_committed_before_it_answers() {
         let text = "the replies to a read when the only server has restarted and its first entry \
              isn't on disk yet";
         t.same(told, vec![], text);
-        one.disk_is_ready();
+        one.disk_catches_up();
         t.same(
             one.told(),
             vec![Ret::ReadAt { index: Index(3) }],

@@ -211,7 +211,8 @@ fn a_write_may_be_committed_by_the_next_leader(t: &mut sim::Test) {
     );
     let (mut one, mine) = ask();
     one.hear(S2, append(2, (2, 1), vec![no_op], 3));
-    let text = "the reply to a write that S1 accepted in term 1 and S2 committed in term 2";
+    let text = "the reply to a write that S1 accepted in term 1 and S2 committed in term 2 (Raft has \
+         to report the commit before its new role)";
     t.same(one.answer(mine), done(None), text);
 }
 
@@ -226,7 +227,7 @@ fn a_batch_is_answered_one_by_one() {
         let b = ask(&mut one, 2, "b ");
         let c = ask(&mut one, 3, "c ");
         // One reply commits all but the last write, and another reply commits that one.
-        one.hear(S2, matched(1, 3));
+        one.ack(S2, 3);
         t.same(
             one.answer(a),
             done(None),
@@ -234,7 +235,7 @@ fn a_batch_is_answered_one_by_one() {
         );
         t.same(one.answer(b), done(Some("a ")), "the reply to the second of three writes");
         t.same(one.answer(c), None, "the reply to the third write, which is not committed yet");
-        one.hear(S3, matched(1, 4));
+        one.ack(S3, 4);
         t.same(
             one.answer(c),
             done(Some("a b ")),
@@ -244,7 +245,7 @@ fn a_batch_is_answered_one_by_one() {
         t.same(view.applied, Index(4), "the index of the last applied entry");
         t.same(view.sessions.len(), 3, "the number of clients with a session");
         let answers = one.told.len();
-        one.hear(S2, matched(1, 4));
+        one.ack(S2, 4);
         t.same(one.told.len(), answers, "the number of replies after a repeated acknowledgment");
     });
 }

@@ -41,9 +41,15 @@ fn a_server_that_was_away_is_sent_a_snapshot() {
             }
             let sent = w.count_sent(S1, S3, is_snapshot);
             w.expect(
-                sent > 1,
-                "S1 no longer has the entries that S3 needs, but it didn't send a snapshot in \
-                 several chunks",
+                sent > 0,
+                "S1 no longer has the entries that S3 needs, but it didn't send a snapshot",
+            );
+            let is_large = |msg: &Msg| matches!(msg, Msg::InstallSnapshot(m) if m.data.len() > 16);
+            let large = w.count_sent(S1, S3, is_large);
+            w.expect(
+                large == 0,
+                "`chunk_bytes` is 16, but S1 sent a larger chunk. A real server's network drops a \
+                 message that's too large",
             );
             all_have(w, &THREE, 14);
             fill(w, S1, 15..=16);

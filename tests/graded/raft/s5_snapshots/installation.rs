@@ -127,7 +127,12 @@ fn a_snapshot_that_comes_late_turns_nothing_back() {
                 let waiting = w.waiting();
                 let to_s3 = |(from, to, _): &(Addr, Addr, &Msg)| (*from, *to) == (S1, S3);
                 let Some(msg) = waiting.into_iter().find(to_s3).map(|(.., m)| m.clone()) else {
-                    break;
+                    if !late.is_empty() {
+                        break;
+                    }
+                    w.fire(S1, &HEARTBEAT);
+                    w.run_for(ms(2));
+                    continue;
                 };
                 if is_snapshot(&msg) {
                     late.push(msg.clone());

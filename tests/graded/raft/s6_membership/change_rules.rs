@@ -16,7 +16,7 @@ fn a_change_begins_when_it_may() {
             no(Refusal::NoCommitInTerm),
             "the reply to a change before an entry from the leader's term is committed",
         );
-        one.hear(S2, matched(1, 1));
+        one.ack(S2, 1);
         t.same(
             asks(&mut one, Change::AddVoter(S2)),
             no(Refusal::AlreadyThere),
@@ -59,7 +59,7 @@ fn a_change_begins_when_it_may() {
             no(Refusal::ChangePending),
             "the reply to a second change, after the first one's client has gone away",
         );
-        one.hear(S2, matched(1, 2));
+        one.ack(S2, 2);
         t.same(
             one.view().commit_index,
             Index(1),
@@ -71,7 +71,7 @@ fn a_change_begins_when_it_may() {
             no(Refusal::ChangePending),
             "the reply to a second change, while the first is not committed",
         );
-        one.hear(S3, matched(1, 2));
+        one.ack(S3, 2);
         t.same(
             one.view().commit_index,
             Index(2),
@@ -98,20 +98,20 @@ fn a_change_waits_for_the_entries_before_it(t: &mut sim::Test) {
     let add = Change::AddVoter(S4);
     // The new majority may have fewer entries than the old one.
     let mut one = leader(&THREE);
-    one.hear(S2, matched(1, 1));
+    one.ack(S2, 1);
     one.ask(Op::Propose("a".into()));
-    one.hear(S2, matched(1, 2));
+    one.ack(S2, 2);
     t.same(asks(&mut one, Change::Remove(S2)), None, "the first reply to the removal of S2");
-    one.hear(S3, matched(1, 1));
+    one.ack(S3, 1);
     let text = "the commit index, when only S1 and S3 are left, and S3 has only the first entry";
     t.same(one.view().commit_index, Index(2), text);
     // The entries before the change are committed first, which doesn't finish the change.
     let mut one = leader(&THREE);
-    one.hear(S2, matched(1, 1));
+    one.ack(S2, 1);
     one.ask(Op::Propose("a".into()));
     let (begun, _) = one.ask(Op::Change(add));
     for follower in [S2, S3] {
-        one.hear(follower, matched(1, 2));
+        one.ack(follower, 2);
     }
     t.same(
         one.view().commit_index,
@@ -120,17 +120,10 @@ fn a_change_waits_for_the_entries_before_it(t: &mut sim::Test) {
     );
     t.same(one.answer(begun), None, "the reply to a change that is not committed yet");
     for follower in [S2, S3] {
-        one.hear(follower, matched(1, 3));
+        one.ack(follower, 3);
     }
     let done = matches!(one.answer(begun), Some(Ret::Changed { index: Index(3), .. }));
-    t.same(
-        done,
-        true,
-        format!(
-            "whether a change is answered with Changed, after its entry is committed \
-         {NEVER_DONE}"
-        ),
-    );
+    t.same(done, true, "whether a change is answered with Changed, after its entry is committed");
     let mut one: Alone<Raft> =
         Alone::boot(S2, Config { durable: false, ..Config::of_stage(6, THREE) });
     one.hear(S1, append(3, (0, 0), entries(1, &[3]), 1));
@@ -164,7 +157,7 @@ fn a_change_is_about_one_server(t: &mut sim::Test) {
         cfg.initial.removed = [left].into();
         let mut one = leader_with(cfg, &THREE);
         for follower in [S2, S4] {
-            one.hear(follower, matched(1, 1));
+            one.ack(follower, 1);
         }
         let case =
             format!("S1, S2 and S3 are voters, S4 and S5 learners, and S6 has left; {change:?}");
@@ -196,16 +189,16 @@ fn no_change_is_too_small_to_wait(t: &mut sim::Test) {
 fn who_has_left_never_comes_back() {
     grade("G-I7 DurableVote", |t| {
         let mut one = leader(&THREE);
-        one.hear(S2, matched(1, 1));
+        one.ack(S2, 1);
         asks(&mut one, Change::Remove(S3));
-        one.hear(S2, matched(1, 2));
-        one.hear(S3, matched(1, 2));
+        one.ack(S2, 2);
+        one.ack(S3, 2);
         t.same(
             one.view().membership.voters.len(),
             2,
             "the number of voters after the removal of S3",
         );
-        one.hear(S2, matched(1, 2));
+        one.ack(S2, 2);
         for change in [Change::AddVoter(S3), Change::AddLearner(S3)] {
             t.same(
                 asks(&mut one, change),
@@ -221,9 +214,9 @@ fn who_has_left_never_comes_back() {
         );
         // A learner is removed the same way as a voter.
         let mut one = leader(&THREE);
-        one.hear(S2, matched(1, 1));
+        one.ack(S2, 1);
         asks(&mut one, Change::AddLearner(S4));
-        one.hear(S2, matched(1, 2));
+        one.ack(S2, 2);
         t.same(one.view().membership.has(S4), true, "whether S4 is a learner");
         asks(&mut one, Change::Remove(S4));
         t.same(
@@ -231,7 +224,7 @@ fn who_has_left_never_comes_back() {
             false,
             "whether S4 is still a member after its removal has started",
         );
-        one.hear(S2, matched(1, 3));
+        one.ack(S2, 3);
         t.same(
             asks(&mut one, Change::AddLearner(S4)),
             no(Refusal::WasRemoved),
@@ -241,7 +234,7 @@ fn who_has_left_never_comes_back() {
         let mut one = leader(&FIVE);
         for (index, leaves) in [(1, S4), (2, S5)] {
             for follower in [S2, S3] {
-                one.hear(follower, matched(1, index));
+                one.ack(follower, index);
             }
             t.same(
                 asks(&mut one, Change::Remove(leaves)),
@@ -249,7 +242,7 @@ fn who_has_left_never_comes_back() {
                 format!("the first reply to the removal of {leaves}"),
             );
         }
-        one.hear(S2, matched(1, 3));
+        one.ack(S2, 3);
         for gone in [S4, S5] {
             let text = format!("the reply to AddVoter for {gone}, after S4 and then S5 have left");
             t.same(asks(&mut one, Change::AddVoter(gone)), no(Refusal::WasRemoved), text);
@@ -261,27 +254,27 @@ fn who_has_left_never_comes_back() {
 fn a_learner_is_promoted_when_it_has_caught_up() {
     grade("G-I10 StableLeader", |t| {
         let mut one = leader(&THREE);
-        one.hear(S2, matched(1, 1));
+        one.ack(S2, 1);
         for n in 0..20 {
             one.ask(Op::Propose(format!("{n}").as_str().into()));
         }
-        one.hear(S2, matched(1, 21));
+        one.ack(S2, 21);
         t.same(one.view().commit_index, Index(21), "the commit index after 20 commands");
         asks(&mut one, Change::AddLearner(S4));
-        one.hear(S2, matched(1, 22));
+        one.ack(S2, 22);
         t.same(one.view().membership.learners.contains(&S4), true, "whether S4 is a learner");
         t.same(
             asks(&mut one, Change::Promote(S4)),
             no(Refusal::NotCaughtUp),
             "the reply to Promote for a learner without entries",
         );
-        one.hear(S4, matched(1, 5));
+        one.ack(S4, 5);
         t.same(
             asks(&mut one, Change::Promote(S4)),
             no(Refusal::NotCaughtUp),
             "the reply to Promote for a learner with 5 of 22 entries",
         );
-        one.hear(S4, matched(1, 22));
+        one.ack(S4, 22);
         t.same(
             asks(&mut one, Change::Promote(S4)),
             None,
@@ -291,12 +284,12 @@ fn a_learner_is_promoted_when_it_has_caught_up() {
         t.same(one.view().membership.learners.is_empty(), true, "whether no learner is left");
         // A learner needs nine tenths of the committed entries. Uncommitted entries don't matter.
         let mut one = leader(&THREE);
-        one.hear(S2, matched(1, 1));
+        one.ack(S2, 1);
         asks(&mut one, Change::AddLearner(S4));
         for n in 0..18 {
             one.ask(Op::Propose(format!("{n}").as_str().into()));
         }
-        one.hear(S2, matched(1, 20));
+        one.ack(S2, 20);
         t.same(
             one.view().commit_index,
             Index(20),
@@ -305,13 +298,13 @@ fn a_learner_is_promoted_when_it_has_caught_up() {
         for _ in 0..5 {
             one.ask(Op::Propose("more".into()));
         }
-        one.hear(S4, matched(1, 17));
+        one.ack(S4, 17);
         t.same(
             asks(&mut one, Change::Promote(S4)),
             no(Refusal::NotCaughtUp),
             "the reply to Promote for a learner with 17 of 20 committed entries",
         );
-        one.hear(S4, matched(1, 18));
+        one.ack(S4, 18);
         t.same(
             asks(&mut one, Change::Promote(S4)),
             None,
@@ -319,9 +312,9 @@ fn a_learner_is_promoted_when_it_has_caught_up() {
         );
         // `AddVoter` makes a learner a voter even if it hasn't caught up.
         let mut one = leader(&THREE);
-        one.hear(S2, matched(1, 1));
+        one.ack(S2, 1);
         asks(&mut one, Change::AddLearner(S4));
-        one.hear(S2, matched(1, 2));
+        one.ack(S2, 2);
         t.same(
             asks(&mut one, Change::AddVoter(S4)),
             None,
@@ -351,13 +344,13 @@ fn nine_tenths_of_a_short_log(t: &mut sim::Test) {
         let enough = (committed * 9).div_ceil(10);
         for (has, answer) in [(enough - 1, no(Refusal::NotCaughtUp)), (enough, None)] {
             let mut one = leader(&THREE);
-            one.hear(S2, matched(1, 1));
+            one.ack(S2, 1);
             asks(&mut one, Change::AddLearner(S4));
             for _ in 2..committed {
                 one.ask(Op::Propose("a".into()));
             }
-            one.hear(S2, matched(1, committed));
-            one.hear(S4, matched(1, has));
+            one.ack(S2, committed);
+            one.ack(S4, has);
             let text = format!(
                 "the first reply to the promotion of S4, which has {has} of {committed} committed \
                  entries"
@@ -384,8 +377,7 @@ fn the_last_voter_stays() {
             no(Refusal::LastVoter),
             "the reply to the removal of the only voter, when there is a learner",
         );
-        one.wait(ms(150));
-        one.fire(Timer::Quorum);
+        one.run(A_WHILE, &[], 0);
         t.same(
             one.view().leads(),
             true,
@@ -402,13 +394,13 @@ fn a_leader_sees_to_its_own_removal() {
         // A read waits for a round of heartbeats.
         let cfg = Config { lease: false, ..Config::of_stage(6, THREE) };
         let mut one = leader_with(cfg, &THREE);
-        one.hear(S2, matched(1, 1));
+        one.ack(S2, 1);
         one.ask(Op::Propose("b".into()));
         let (removal, _) = one.ask(Op::Change(Change::Remove(S1)));
         let (read, _) = one.ask(Op::Read);
         let mut both_have = |index| {
-            one.hear(S2, matched(1, index));
-            one.hear(S3, matched(1, index));
+            one.ack(S2, index);
+            one.ack(S3, index);
             (one.view().commit_index, one.view().leads())
         };
         t.same(
@@ -440,13 +432,13 @@ fn a_leader_sees_to_its_own_removal() {
 /// The operator asks S1 to remove itself, and then cancels the request.
 fn a_removal_is_done_whoever_waits_for_it(t: &mut sim::Test) {
     let mut one = leader(&THREE);
-    one.hear(S2, matched(1, 1));
+    one.ack(S2, 1);
     one.ask(Op::Propose("b".into()));
     let (removal, _) = one.ask(Op::Change(Change::Remove(S1)));
     one.cancel(removal);
     for (index, leads) in [(2, true), (3, false)] {
         for follower in [S2, S3] {
-            one.hear(follower, matched(1, index));
+            one.ack(follower, index);
         }
         let text = format!(
             "whether S1 leads when {index} entries are committed and entry 3 removes S1; the \

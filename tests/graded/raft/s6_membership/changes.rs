@@ -54,6 +54,9 @@ fn a_learner_counts_for_nothing() {
                 "the commit index, when the voters have the entry",
             );
         });
+        latest::a_learner_commits_nothing(t);
+        latest::a_learner_confirms_no_read(t);
+        latest::a_reply_from_outside_changes_nothing(t);
     });
 }
 
@@ -235,6 +238,10 @@ fn the_servers_after_a_restart_are_those_in_the_log() {
             lead_or_not(w, leader);
             beat(w, leader);
         });
+        latest::a_candidate_asks_those_of_its_log(t);
+        latest::the_latest_voters_elect(t);
+        latest::the_latest_voters_commit(t);
+        latest::a_membership_goes_with_its_entry(t);
     });
 }
 
@@ -285,6 +292,8 @@ fn a_leader_that_leaves_does_not_count_itself() {
                 beat(w, S3);
             }
         });
+        latest::a_voter_that_leaves_may_stand(t);
+        latest::a_leader_commits_nothing_alone(t);
     });
 }
 
@@ -412,5 +421,6 @@ fn a_snapshot_holds_the_servers_too() {
                 "S1's commit index when S1 and S4, out of three voters, have all entries",
             );
         });
+        snapshots::labels_follow_the_changes(t);
     });
 }

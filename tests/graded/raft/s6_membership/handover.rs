@@ -65,10 +65,8 @@ fn a_handover_is_given_up() {
             beat(w, S1);
             w.crash(S2);
             let id = w.op(S1, Op::Transfer(S2));
-            w.run_for(MOMENT);
-            let late = has_timer(w, S1, Timer::Transfer);
-            w.expect(late, "S1 has no timer that ends a transfer");
-            w.fire(S1, &Timer::Transfer);
+            // These servers have election timeouts of 100 to 200 s.
+            w.run_until(ms(250_000), |w| w.answer(id).is_some());
             let answer = w.answer(id).cloned();
             w.same(
                 answer,

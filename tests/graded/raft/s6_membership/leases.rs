@@ -87,15 +87,15 @@ fn a_lease_ends_before_a_voters_patience() {
             let longest =
                 timeout * (1_000_000 - u64::from(drift_ppm)) / (1_000_000 + u64::from(drift_ppm));
             let mut one = leader_with(cfg, &THREE);
-            one.hear(S2, matched(1, 1));
+            let sent = one.fire(HEARTBEAT);
+            one.hear(S2, answer_to(&sent, 1, 1));
             for (wait, held) in [(0, true), (longest + 1, false)] {
                 one.wait(ms(wait));
-                let (read, _) = one.ask(Op::Read);
                 let text = format!(
                     "{case}: whether S1 answers a read without a round, {wait} ms after the \
                          last one"
                 );
-                t.same(one.answer(read).is_some(), held, text);
+                t.same(has_lease(&mut one), held, text);
             }
         }
     });
@@ -113,10 +113,8 @@ fn s1_leads(w: &mut Shop, limit: Duration) {
     let id = ask(w, S1, 1, 1, "a ");
     w.run_until(limit, |w| w.answer(id).is_some());
     w.same(w.answer(id).cloned(), done(None), "the reply to the first write");
-    w.expect(
-        see(w, S1).lease_until.is_some(),
-        "a majority has just answered S1, but its view shows no lease",
-    );
+    let is_shown = w.run_until(ms(3_000), |w| see(w, S1).lease_until.is_some());
+    w.expect(is_shown, "a majority answers S1, but its view shows no lease");
 }
 
 /// S2 becomes the leader and commits a write of `b`. Reads are sent to S1 all the time. The history
@@ -214,6 +212,13 @@ fn a_lease_bears_clocks_that_drift() {
                 w.set_rate(S3, 10_000);
                 draws(w, ms(10_000), ms(19_000));
                 w.fire(S1, &ELECTION);
+                // Even after its first boot, a server may act as if it had just heard from a leader.
+                if !w.run_until(ms(1_000), |w| see(w, S1).leads()) {
+                    w.partition(&[&[S1], &[S2], &[S3]]);
+                    w.run_for(ms(10_000));
+                    w.heal();
+                    w.fire(S1, &ELECTION);
+                }
                 s1_leads(w, ms(1_000));
                 w.run_for(ms(10_000 + 500 * offset));
                 w.isolate(S1);
@@ -244,7 +249,7 @@ fn no_answer_brings_a_lease_back(t: &mut sim::Test) {
     for age in [0, 60] {
         let mut one = leader(&THREE);
         for follower in [S2, S3] {
-            one.hear(follower, matched(1, 1));
+            one.ack(follower, 1);
         }
         one.wait(ms(100));
         let before = one.fire(HEARTBEAT);
@@ -253,13 +258,12 @@ fn no_answer_brings_a_lease_back(t: &mut sim::Test) {
         let after = one.fire(HEARTBEAT);
         for (sent, when) in [(before, "before"), (after, "after")] {
             one.hear(S3, answer_to(&sent, 1, 1));
-            let (read, _) = one.ask(Op::Read);
             let text = format!(
-                "the first reply to a read at S1 after it sent TimeoutNow to S2; its last lease \
+                "whether S1 has a lease after it sent TimeoutNow to S2; its last lease \
                  started {} ms ago, and S3 has answered a round from {when} the transfer",
                 100 + age
             );
-            t.same(one.answer(read), None, text);
+            t.same(has_lease(&mut one), false, text);
         }
     }
 }

@@ -388,7 +388,7 @@ fn the_leaders_word_makes_a_candidate() {
             words.map(|(to, _)| *to).collect::<Vec<_>>()
         };
         let mut one = leader(&THREE);
-        one.hear(S2, matched(1, 1));
+        one.ack(S2, 1);
         one.ask(Op::Propose("a".into()));
         let (_, sent) = one.ask(Op::Transfer(S2));
         t.same(
@@ -397,23 +397,22 @@ fn the_leaders_word_makes_a_candidate() {
             "the receivers of TimeoutNow when the target, S2, has all committed entries but not \
              the whole log",
         );
-        let sent = one.hear(S3, matched(1, 2));
+        let sent = one.ack(S3, 2);
         t.same(
             tells(&sent),
             vec![],
             "the receivers of TimeoutNow when S3 has the last entry but the target, S2, doesn't",
         );
-        let sent = one.hear(S2, matched(1, 2));
+        let sent = one.ack(S2, 2);
         t.same(
             tells(&sent),
             vec![S2],
             "the receivers of TimeoutNow when the target, S2, has the whole log",
         );
-        let sent = [one.hear(S2, matched(1, 2)), one.hear(S3, matched(1, 2)), one.fire(HEARTBEAT)]
-            .concat();
+        let sent = [one.ack(S2, 2), one.ack(S3, 2), one.fire(HEARTBEAT)].concat();
         let others = tells(&sent).into_iter().find(|to| *to != S2);
         t.same(others, None, "a receiver of TimeoutNow that is not the target");
-        one.fire(Timer::Transfer);
+        one.run(A_WHILE, &[S2, S3], 2);
         let (_, sent) = one.ask(Op::Transfer(S2));
         t.same(tells(&sent), vec![S2], "the receivers of TimeoutNow in a second transfer");
     });

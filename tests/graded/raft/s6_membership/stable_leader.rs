@@ -6,24 +6,21 @@ use super::*;
 fn only_voters_make_a_quorum() {
     grade("G-I8, G-I10", |t| {
         let mut one = leader_with_learners();
-        one.wait(ms(150));
+        one.wait(AFTER_LEASE);
         let sent = one.fire(HEARTBEAT);
         for learner in [S4, S5] {
             one.hear(learner, answer_to(&sent, 1, 3));
         }
-        let (read, _) = one.ask(Op::Read);
-        let text =
-            "the first reply to a read at S1, when only two learners have answered its last round";
-        t.same(one.answer(read), None, text);
+        let text = "whether S1 has a lease, when only two learners have answered its last round";
+        t.same(has_lease(&mut one), false, text);
         // S1 removes itself. It keeps leading until that's committed, but only S2, S3 and S4 are
         // voters.
         let leaving = || {
             let mut one = leader(&FOUR);
             for follower in [S2, S3] {
-                one.hear(follower, matched(1, 1));
+                one.ack(follower, 1);
             }
-            one.wait(ms(150));
-            one.fire(Timer::Quorum);
+            one.wait(AFTER_LEASE);
             asks(&mut one, Change::Remove(S1));
             one
         };
@@ -37,20 +34,15 @@ fn only_voters_make_a_quorum() {
                  its round"
             );
             t.same(one.answer(read).is_some(), done, text);
-            let (next, _) = one.ask(Op::Read);
             let text = format!(
                 "S1 removes itself: whether it has a lease for a new read after the reply from \
                  {follower}"
             );
-            t.same(one.answer(next).is_some(), done, text);
+            t.same(has_lease(&mut one), done, text);
         }
         for (heard, stays) in [(&[S2][..], false), (&[S2, S3], true)] {
             let mut one = leaving();
-            for follower in heard {
-                one.hear(*follower, matched(1, 1));
-            }
-            one.wait(ms(150));
-            one.fire(Timer::Quorum);
+            one.run(A_WHILE, heard, 1);
             let text = format!(
                 "S1 removes itself: whether it still leads when only {heard:?}, out of S2, S3 and \
                  S4, have answered"
@@ -70,14 +62,10 @@ fn a_leader_looks_for_the_latest_voters(t: &mut sim::Test) {
     {
         let mut one = leader(before);
         for follower in [S2, S3] {
-            one.hear(follower, matched(1, 1));
+            one.ack(follower, 1);
         }
-        one.wait(ms(150));
-        one.fire(Timer::Quorum);
         t.same(asks(&mut one, change), None, format!("the first reply to {change:?}"));
-        one.hear(S2, matched(1, 1));
-        one.wait(ms(150));
-        one.fire(Timer::Quorum);
+        one.run(A_WHILE, &[S2], 1);
         let text = format!(
             "whether S1 still leads, when only S2 answers; the cluster had {} voters, and \
              {change:?} is not committed",
@@ -92,21 +80,17 @@ fn half_the_voters_are_no_quorum(t: &mut sim::Test) {
     for (heard, quorum) in [(&[S2][..], false), (&[S2, S3], true)] {
         let mut one = leader(&FOUR);
         for follower in [S2, S3] {
-            one.hear(follower, matched(1, 1));
+            one.ack(follower, 1);
         }
-        one.wait(ms(150));
-        one.fire(Timer::Quorum);
+        one.wait(AFTER_LEASE);
         let sent = one.fire(HEARTBEAT);
         for follower in heard {
             one.hear(*follower, answer_to(&sent, 1, 1));
         }
         let case =
             format!("S1 leads a cluster of four servers, and only {heard:?} have answered it");
-        let (read, _) = one.ask(Op::Read);
-        let text = format!("{case}: whether S1 has a lease for a read");
-        t.same(one.answer(read).is_some(), quorum, text);
-        one.wait(ms(150));
-        one.fire(Timer::Quorum);
+        t.same(has_lease(&mut one), quorum, format!("{case}: whether S1 has a lease for a read"));
+        one.run(A_WHILE, heard, 1);
         t.same(one.view().leads(), quorum, format!("{case}: whether S1 still leads"));
     }
 }
@@ -296,13 +280,7 @@ fn a_leader_that_reaches_no_quorum_gives_way() {
         // Learners don't count toward the leader's quorum, and don't make the quorum larger.
         let heard_by = |heard: &[Addr]| {
             let mut one = leader_with_learners();
-            one.wait(ms(150));
-            one.fire(Timer::Quorum);
-            for other in heard {
-                one.hear(*other, matched(1, 3));
-            }
-            one.wait(ms(150));
-            one.fire(Timer::Quorum);
+            one.run(A_WHILE, heard, 3);
             one.view()
         };
         let view = heard_by(&[S2]);
@@ -339,52 +317,37 @@ fn a_leader_that_hears_nobody_gives_way_in_time() {
 #[test]
 fn who_waits_at_a_leader_that_gives_way_is_told() {
     grade("G-I10 StableLeader", |t| {
-        let mut one = leader(&THREE);
-        one.hear(S2, matched(1, 1));
-        one.wait(ms(150));
-        one.fire(Timer::Quorum);
-        let asked = [Op::Read, Op::Change(Change::AddLearner(S4)), Op::Transfer(S3)];
-        let asked = asked.map(|op| (one.ask(op.clone()).0, op));
-        for (number, op) in &asked {
-            t.same(
-                one.answer(*number),
-                None,
-                format!("the first reply to {op:?}, while no server answers S1"),
+        for op in [Op::Read, Op::Change(Change::AddLearner(S4)), Op::Transfer(S3)] {
+            let mut one = leader(&THREE);
+            one.ack(S2, 1);
+            one.wait(AFTER_LEASE);
+            let (number, _) = one.ask(op.clone());
+            one.run(A_WHILE, &[], 0);
+            let text =
+                "whether S1 leads, when no server has answered it for four election timeouts";
+            t.same(one.view().leads(), false, text);
+            let told = one.answer(number);
+            let is_sent_on = match &told {
+                Some(Ret::NotLeader { hint }) => *hint != Some(S1),
+                Some(Ret::Refused(Refusal::TransferTimedOut)) => matches!(op, Op::Transfer(_)),
+                _ => false,
+            };
+            let text =
+                format!("S1 stepped down, and answered the waiting {op:?} with {}", shown(&told));
+            t.check(is_sent_on, text);
+
+            // Its old requests must not block it when it leads again.
+            one.fire(ELECTION);
+            one.hear(S2, pre_voted(2, true));
+            one.hear(S2, vote(2, true));
+            let (number, _) = one.ask(Op::Propose("a".into()));
+            let told = one.answer(number);
+            let text = format!(
+                "S1 leads again in term 2, but it answered a command with {}",
+                shown(&told)
             );
+            t.check(matches!(told, Some(Ret::Accepted { .. })), text);
         }
-        one.wait(ms(150));
-        one.fire(Timer::Quorum);
-        t.same(
-            one.view().leads(),
-            false,
-            "whether S1 leads, when no server has answered it for an election timeout",
-        );
-        for (number, op) in &asked {
-            let told = one.answer(*number);
-            let sent_on = matches!(told, Some(Ret::NotLeader { hint }) if hint != Some(S1));
-            t.check(
-                sent_on,
-                format!(
-                    "S1 stepped down, and answered the waiting {op:?} with {told}",
-                    told = shown(&told)
-                ),
-            );
-        }
-        // Its old requests must not block it when it leads again.
-        let mut one = leaderless(one);
-        one.fire(ELECTION);
-        one.hear(S2, pre_voted(2, true));
-        one.hear(S2, vote(2, true));
-        let (number, _) = one.ask(Op::Propose("a".into()));
-        let told = one.answer(number);
-        let taken = matches!(told, Some(Ret::Accepted { .. }));
-        t.check(
-            taken,
-            format!(
-                "S1 leads again in term 2, but it answered a command with {told}",
-                told = shown(&told)
-            ),
-        );
     });
 }
 

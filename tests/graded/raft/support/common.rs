@@ -11,6 +11,7 @@ mod lively;
 mod one;
 mod plain;
 mod show;
+pub mod snapshots;
 mod store;
 
 pub use alone::Alone;
@@ -41,7 +42,7 @@ pub const S4: Addr = Addr(4);
 pub const S5: Addr = Addr(5);
 pub const THREE: [Addr; 3] = [S1, S2, S3];
 pub const FIVE: [Addr; 5] = [S1, S2, S3, S4, S5];
-/// The timers of every server. The others belong to stage 6.
+/// The timers of every server. Any others only fire when their time has come.
 pub const ELECTION: Timer = Timer::Election;
 pub const HEARTBEAT: Timer = Timer::Heartbeat;
 

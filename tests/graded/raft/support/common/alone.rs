@@ -2,7 +2,7 @@
 //! messages, collects its replies, and advances its clock.
 
 use super::{ELECTION, Server, same};
-use dist_raft::{Msg, Timer};
+use dist_raft::{AppendResult, Appended, Index, Msg, Timer};
 use node::driver::{self, Effect, Files, Input, Moment, Output, TimerChange};
 use node::{Addr, LocalTime, OpId, WallTime};
 use std::time::Duration;
@@ -15,7 +15,10 @@ pub struct Alone<N: Server> {
     cfg: N::Config,
     node: N,
     asked: u64,
-    pending: Vec<Timer>,
+    /// The running timers, and when each is due.
+    pending: Vec<(Timer, LocalTime)>,
+    /// The round of the first AppendEntries that the server has sent.
+    first_round: Option<u64>,
     /// Whether the last input has restarted the election timer.
     pub timer_reset: bool,
     /// Messages that the server has sent and the test has not taken yet.
@@ -37,6 +40,7 @@ impl<N: Server> Alone<N> {
             node,
             asked: 0,
             pending: Vec::new(),
+            first_round: None,
             timer_reset: false,
             sent: Vec::new(),
             told: Vec::new(),
@@ -60,20 +64,24 @@ impl<N: Server> Alone<N> {
     fn settle(&mut self, out: Output<N>) {
         for change in out.timers {
             match change {
-                TimerChange::Set(timer, _) => {
+                TimerChange::Set(timer, after) => {
                     self.timer_reset |= same(&timer, &ELECTION);
-                    self.pending.push(timer);
+                    self.stop(&timer);
+                    self.pending.push((timer, self.now + after));
                 }
-                TimerChange::Cancel(timer) => {
-                    self.pending.retain(|one| !same(one, &timer));
-                }
+                TimerChange::Cancel(timer) => self.stop(&timer),
             }
         }
         let mut own = Vec::new();
         for effect in out.effects {
             match effect {
                 Effect::Send { to, msg } if to == self.me => own.push(msg),
-                Effect::Send { to, msg } => self.sent.push((to, msg)),
+                Effect::Send { to, msg } => {
+                    if let Msg::AppendEntries(request) = &msg {
+                        self.first_round.get_or_insert(request.round);
+                    }
+                    self.sent.push((to, msg));
+                }
                 Effect::Ret { id, ret, .. } => self.told.push((id.number(), ret)),
                 Effect::Disk { .. } | Effect::Sync { .. } | Effect::Note(_) => {}
             }
@@ -83,7 +91,41 @@ impl<N: Server> Alone<N> {
         }
     }
 
-    /// Lets the server's clock advance.
+    fn stop(&mut self, timer: &Timer) {
+        self.pending.retain(|(one, _)| !same(one, timer));
+    }
+
+    /// Tells the leader that the log of `from` matches up to `index`. This answers the leader's
+    /// first round, whatever its number was, so it confirms nothing that has happened since.
+    pub fn ack(&mut self, from: Addr, index: u64) -> Vec<(Addr, Msg)> {
+        self.ack_round(from, index, self.first_round.unwrap_or_default())
+    }
+    fn ack_round(&mut self, from: Addr, index: u64, round: u64) -> Vec<(Addr, Msg)> {
+        let term = self.view().as_ref().current_term;
+        let result = AppendResult::Match(Index(index));
+        self.hear(from, Msg::Appended(Appended { term, round, result }))
+    }
+    /// Lets `time` pass, and fires each timer when it's due. Only `followers` answer the heartbeats,
+    /// and their logs match up to `index`.
+    pub fn run(&mut self, time: Duration, followers: &[Addr], index: u64) {
+        /// Ends the run if a timer keeps setting itself with no delay.
+        const MAX_TIMERS: usize = 10_000;
+        let end = self.now + time;
+        for _ in 0..MAX_TIMERS {
+            let due = self.pending.iter().filter(|(_, at)| *at <= end);
+            let Some((timer, at)) = due.min_by_key(|(_, at)| *at).cloned() else { break };
+            self.now = self.now.max(at);
+            for (to, msg) in self.fire(timer) {
+                if let Msg::AppendEntries(request) = msg
+                    && followers.contains(&to)
+                {
+                    self.ack_round(to, index, request.round);
+                }
+            }
+        }
+        self.now = end;
+    }
+    /// Lets the server's clock advance, without firing any timer.
     pub fn wait(&mut self, time: Duration) {
         self.now = self.now + time;
     }
@@ -94,7 +136,7 @@ impl<N: Server> Alone<N> {
     }
     /// Lets a timer fire. Returns the messages that the server sends.
     pub fn fire(&mut self, timer: Timer) -> Vec<(Addr, Msg)> {
-        self.pending.retain(|one| !same(one, &timer));
+        self.stop(&timer);
         self.input(Input::Timer(timer));
         std::mem::take(&mut self.sent)
     }
@@ -120,7 +162,7 @@ impl<N: Server> Alone<N> {
     }
     /// Whether a timer is running.
     pub fn waits_for(&self, timer: Timer) -> bool {
-        self.pending.iter().any(|one| same(one, &timer))
+        self.pending.iter().any(|(one, _)| same(one, &timer))
     }
 }
 

@@ -77,6 +77,19 @@ impl One {
         }
     }
 
+    /// The oldest message that the server has sent itself and that's still waiting for a sync.
+    pub fn behind_sync(&self) -> Option<&Msg> {
+        self.behind_sync.front()
+    }
+
+    /// Completes every sync, including those that start in the meantime.
+    pub fn disk_catches_up(&mut self) {
+        self.slow_disk = false;
+        while self.behind_sync().is_some() {
+            self.disk_is_ready();
+        }
+    }
+
     fn input(&mut self, input: Input<Msg, Timer, Op>) {
         let (mut out, at) = (Output::default(), moment(self.me, NOW));
         driver::step(&mut self.raft, at, &self.cfg, &mut self.files, input, &mut out);

@@ -129,12 +129,6 @@ structs! {
 }
 
 enums! {
-    Timer {
-        0: Election {} []
-        1: Heartbeat {} []
-        2: Quorum {} []
-        3: Transfer {} []
-    }
     Role {
         0: Follower {} []
         1: PreCandidate {} []
@@ -203,6 +197,20 @@ enums! {
         0: New {} []
         1: Done (answer) [answer]
         2: Old {} []
+    }
+}
+
+/// The tests only know two timers by name. A Raft may have any others.
+impl Plain for Timer {
+    fn put(&self, to: &mut Vec<u64>) {
+        match self {
+            Timer::Election => to.push(0),
+            Timer::Heartbeat => to.push(1),
+            other => {
+                to.push(2);
+                format!("{other:?}").put(to);
+            }
+        }
     }
 }
 

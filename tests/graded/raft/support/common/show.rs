@@ -159,10 +159,12 @@ pub fn timer(timer: &Timer) -> String {
     match timer {
         Timer::Election => "election timeout".into(),
         Timer::Heartbeat => "heartbeat".into(),
-        Timer::Quorum => "check for a majority".into(),
-        Timer::Transfer => "transfer timeout".into(),
-        // A timer that the learner added.
-        other => format!("{other:?}"),
+        // Not every Raft has the other timers, so we can't name them in a pattern.
+        other => match format!("{other:?}") {
+            name if name == "Quorum" => "check for a majority".into(),
+            name if name == "Transfer" => "transfer timeout".into(),
+            name => name,
+        },
     }
 }
 
