@@ -22,12 +22,6 @@ impl Raft {
     /// `prev_log_index` with the term `prev_log_term`.
     ///
     /// Index 0 with term 0 stands for the position before the first entry, and matches every log.
-    ///
-    /// From stage 5 on, the first entries may be in the snapshot. Those entries are committed, so
-    /// they're the same on all servers:
-    ///
-    /// - An index before the snapshot's last entry matches with any term.
-    /// - The snapshot's last entry itself matches only with its own term, which we still know.
     pub(crate) fn matches(&self, prev_log_index: Index, prev_log_term: Term) -> bool {
         todo!("task 2.1")
     }
@@ -37,7 +31,7 @@ impl Raft {
     ///
     /// Delete an existing entry if, and only if, this request proves that the leader's log doesn't
     /// contain it. The request may be a late one, and this server may have acknowledged any of the
-    /// other entries already. Entries that are in the snapshot are never stored again.
+    /// other entries already.
     ///
     /// Returns the index of the first entry that wasn't in the log before, or `None` if they all
     /// were. The caller makes the log durable from that index on, so if the index is too high, a
@@ -58,8 +52,7 @@ impl Raft {
     /// For example, if the entries have the terms `1 1 2 2 2`, a conflict at index 4 reports term 2
     /// and index 3. A conflict at index 8 reports no term and index 6.
     ///
-    /// The entries in the snapshot aren't searched. If the term starts inside the snapshot, it's
-    /// fine to report the first index after the snapshot.
+    /// The log's entries start at [`crate::Log::first_index`].
     pub(crate) fn conflict_at(&self, prev_log_index: Index) -> Conflict {
         todo!("task 2.3")
     }
@@ -71,8 +64,7 @@ impl Raft {
     /// A request from an earlier term comes from a leader that has been replaced. Its result is
     /// [`AppendResult::OldTerm`], and it doesn't change anything.
     ///
-    /// Any other request comes from the leader of the current term, even if this log doesn't list
-    /// that server as a member. There are two cases:
+    /// Any other request comes from the leader of the current term. There are two cases:
     ///
     /// - If the logs match just before the request's entries, this log contains those entries
     ///   afterward. The result is [`AppendResult::Match`], with the last index up to which *this
@@ -107,8 +99,9 @@ impl Raft {
         &mut self,
         cx: &mut Ctx<'_, Self>,
         from: Addr,
-        request: AppendEntries,
+        mut request: AppendEntries,
     ) {
+        self.skip_compacted(&mut request);
         self.unsaved = None;
         self.on_append_entries(cx, from, request);
         if let Some(index) = self.unsaved.filter(|_| !cx.cfg().durable) {
@@ -116,6 +109,19 @@ impl Raft {
                 "entry {index} is new in the log, and no call of `persist` includes it: after a crash it would be lost. \
                  Task 2.2: `store` returns the index of the first new entry. Task 2.4: call `persist` with that index"
             );
+        }
+    }
+
+    /// Makes a request that starts inside the snapshot start right after it. The snapshot's entries
+    /// are committed, so the current leader has the same ones. Provided.
+    fn skip_compacted(&self, request: &mut AppendEntries) {
+        let compacted = (self.log.snapshot_index() - request.prev_log_index) as usize;
+        if compacted > 0 {
+            request
+                .entries
+                .drain(..compacted.min(request.entries.len()));
+            request.prev_log_index = self.log.snapshot_index();
+            request.prev_log_term = self.log.snapshot_term();
         }
     }
 
@@ -148,10 +154,8 @@ impl Raft {
 
     /// **Task 2.6** (receive a reply, §5.3): handles the reply from `from` to an AppendEntries.
     ///
-    /// The reply only counts if both of these are true. Otherwise nothing changes.
-    ///
-    /// - This server still leads the term in which it sent the request.
-    /// - `from` is a member, which means that it's in [`Raft::progress`].
+    /// The reply only counts if this server still leads the term in which it sent the request.
+    /// Otherwise nothing changes. What we know about `from` is in [`Raft::progress`].
     ///
     /// Be careful with [`AppendResult::OldTerm`]. That reply carries the *follower's* term, but it
     /// answers a request from an earlier term, so its round says nothing about this term's rounds.
@@ -177,8 +181,8 @@ impl Raft {
     /// Once an entry is committed, every later leader must have it. The page on Figure 8 shows what
     /// can go wrong.
     ///
-    /// The voters come from the latest membership in the log, whether or not it's committed.
-    /// [`Raft::match_index`] tells you how much of the log a server has.
+    /// The voters are in [`Raft::membership`], and [`Raft::match_index`] tells you how much of the
+    /// log a server has.
     pub(crate) fn advance_commit(&mut self) {
         todo!("task 2.7")
     }

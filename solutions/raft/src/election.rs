@@ -22,10 +22,6 @@ impl Raft {
     /// If `term` is later than the current term, this server enters it as a follower that hasn't
     /// voted in the new term and doesn't know who the leader is. An earlier or equal term doesn't
     /// change anything.
-    ///
-    /// A leader that steps down tells its waiting clients what happened, and
-    /// [`Raft::become_follower`] works that out from the current term. The server therefore has to
-    /// be in the new term by the time it steps down.
     pub(crate) fn observe_term(&mut self, cx: &mut Ctx<'_, Self>, term: Term) {
         // An equal term must not clear the vote, or this server could vote twice in it.
         if term > self.current_term {
@@ -47,15 +43,15 @@ impl Raft {
     /// **Task 1.3** (start an election, §5.2): makes this server a candidate in the next term.
     ///
     /// The candidate doesn't know of any leader. It votes for itself and sends one
-    /// [`Msg::RequestVote`] to each of the other voters in [`Raft::membership`]. The request passes
-    /// on `transfer`, which matters in stage 6.
+    /// [`Msg::RequestVote`] to each of the other voters in [`Raft::membership`]. Copy `transfer`
+    /// into the request.
     ///
     /// - Votes from earlier elections don't count.
     /// - If this server is the only voter in the cluster, it wins right away.
     /// - If nobody wins, the election timer fires again after a new timeout.
     ///
-    /// The request is a promise that this server voted for itself. From stage 3 on, a crash must
-    /// not undo that vote once a request has gone out.
+    /// The request is a promise that this server voted for itself. Record that vote before
+    /// you send the request.
     pub(crate) fn start_election(&mut self, cx: &mut Ctx<'_, Self>, transfer: bool) {
         // Saved before the requests leave. Otherwise a crash could free this vote for a rival.
         self.set_term_and_vote(cx, self.current_term.next(), Some(cx.me()));
@@ -97,13 +93,11 @@ impl Raft {
     /// - This server hasn't voted for a different candidate in that term.
     /// - The candidate's log is at least as up-to-date as this server's log.
     ///
-    /// A candidate that asks twice gets the same reply twice. Never refuse because of the
-    /// membership in this server's log (thesis §4.1): `from` may have joined since then, and an
-    /// entry that removes a server may never be committed.
+    /// A candidate that asks twice gets the same reply twice.
     ///
     /// After it grants a vote, this server gives the candidate a whole election timeout to win.
-    /// Refusing a vote doesn't change the timer. From stage 3 on, a crash must not undo the vote
-    /// once the reply has gone out.
+    /// Refusing a vote doesn't change the timer. A granted vote is a promise, so record it before
+    /// you send the reply.
     pub(crate) fn on_request_vote(
         &mut self,
         cx: &mut Ctx<'_, Self>,

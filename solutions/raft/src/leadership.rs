@@ -5,14 +5,12 @@ use crate::lease::Lease;
 use crate::op::Ret;
 use crate::progress::Progress;
 use crate::raft::{Raft, Timer};
-use crate::transfer::Handover;
 use node::{Addr, Ctx};
 use std::collections::BTreeSet;
 
 impl Raft {
     /// Stops the leader's timers, forgets what it knew about the other servers, and answers the
-    /// waiting clients, which it points to [`Raft::leader_id`]. A transfer counts as successful if
-    /// the current term is later than the one in which the transfer started.
+    /// waiting clients, which it points to [`Raft::leader_id`].
     pub(crate) fn stop_leading(&mut self, cx: &mut Ctx<'_, Self>) {
         for timer in [Timer::Heartbeat, Timer::Quorum, Timer::Transfer] {
             cx.cancel_timer(timer);
@@ -27,14 +25,8 @@ impl Raft {
         if let Some(change) = self.change.take() {
             cx.ret(change.id, Ret::NotLeader { hint });
         }
-        if let Some(Handover { id, term, .. }) = self.handover.take() {
-            let over = self.current_term > term;
-            let ret = if over {
-                Ret::Transferred
-            } else {
-                Ret::NotLeader { hint }
-            };
-            cx.ret(id, ret);
+        if let Some(handover) = self.handover.take() {
+            cx.ret(handover.id, Ret::NotLeader { hint });
         }
     }
 

@@ -133,6 +133,8 @@ impl Raft {
     /// Appends an entry to the log, in memory, and returns its index.
     pub(crate) fn push_entry(&mut self, entry: Entry) -> Index {
         let index = self.log.last_index().next();
+        // In case the entry that was here was deleted with `log.truncate`, not `truncate_log`.
+        self.history.truncate(index);
         if let Payload::Config(membership) = &entry.payload {
             self.history.push(index, membership.clone());
         }
@@ -149,8 +151,8 @@ impl Raft {
     pub(crate) fn truncate_log(&mut self, first: Index) {
         assert!(
             first > self.log.snapshot_index(),
-            "entry {first} is in the snapshot, so it cannot be deleted. See task 2.2: entries that are in \
-             the snapshot are never stored again"
+            "entry {first} is in the snapshot, so it cannot be deleted. See task 2.2: only delete \
+             an entry that conflicts with a new one"
         );
         assert!(
             first > self.last_applied,
@@ -218,7 +220,11 @@ impl Raft {
 
     fn take(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         if self.heeds_term(cx, &msg) {
+            let handover = self.handover.take_if(|h| msg.term() > h.term);
             self.observe_term(cx, msg.term());
+            if let Some(handover) = handover {
+                cx.ret(handover.id, Ret::Transferred);
+            }
         } else if matches!(msg, Msg::RequestVote(_)) {
             return;
         }
@@ -235,6 +241,8 @@ impl Raft {
                 }
             }
             Msg::Appended(_) if !cx.cfg().replication => {}
+            // A reply can arrive long after its sender has left the cluster.
+            Msg::Appended(_) if !self.progress.contains_key(&from) => {}
             Msg::AppendEntries(m) => self.take_append_entries(cx, from, m),
             Msg::Appended(m) => self.on_appended(cx, from, m),
             Msg::InstallSnapshot(m) => self.take_install_snapshot(cx, from, m),
