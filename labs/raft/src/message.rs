@@ -93,7 +93,7 @@ pub struct AppendEntries {
     pub prev_log_index: Index,
     /// The term of that entry.
     pub prev_log_term: Term,
-    /// The entries to store. A heartbeat has none.
+    /// The entries to store. A heartbeat doesn't need any.
     pub entries: Vec<Entry>,
     /// The commit index of the leader.
     pub leader_commit: Index,

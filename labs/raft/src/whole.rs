@@ -1,6 +1,7 @@
-//! A whole Raft server. The book's page "The Whole Raft" says how to begin.
+//! A whole Raft server. The book's page "Write the whole Raft" (`book/src/raft/whole.md`) says how
+//! to begin. You can add modules in `src/whole/`.
 
-use crate::{Config, Index, Membership, Msg, Op, Ret, View};
+use crate::{Config, Msg, Op, Ret, View};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 
 /// A timer. The tests fire these two by name, and you can add your own.
@@ -12,20 +13,10 @@ pub enum Timer {
     Heartbeat,
 }
 
-/// One server.
+/// One server. The simulator clones, compares and hashes it, so its fields need these traits too.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub struct Raft {}
-
-impl Raft {
-    /// The members of the cluster now.
-    pub fn membership(&self) -> &Membership {
-        todo!("task 1.a")
-    }
-
-    /// The members as of the entry at `index`.
-    pub fn membership_at(&self, _index: Index) -> &Membership {
-        self.membership()
-    }
+pub struct Raft {
+    // Your fields go here.
 }
 
 impl Node for Raft {
@@ -36,23 +27,23 @@ impl Node for Raft {
     type Ret = Ret;
     type View = View;
 
-    fn boot(_cx: &mut Ctx<'_, Self>) -> Self {
+    fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         todo!("task 1.a")
     }
 
-    fn on_message(&mut self, _cx: &mut Ctx<'_, Self>, _from: Addr, _msg: Msg) {
+    fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         todo!("task 1.a")
     }
 
-    fn on_timer(&mut self, _cx: &mut Ctx<'_, Self>, _timer: Timer) {
+    fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Timer) {
         todo!("task 1.b")
     }
 
-    fn on_op(&mut self, _cx: &mut Ctx<'_, Self>, _id: OpId, _op: Op) {
+    fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, op: Op) {
         todo!("task 2.b")
     }
 
-    fn view(&self, _now: LocalTime) -> View {
+    fn view(&self, now: LocalTime) -> View {
         todo!("task 1.a")
     }
 }

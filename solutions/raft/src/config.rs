@@ -22,7 +22,8 @@ pub struct Config {
     /// [`Config::lease`] depends on it.
     pub drift_ppm: u32,
 
-    /// From stage 2: leaders replicate their log. Without it, a heartbeat only says who leads.
+    /// From stage 2: leaders replicate their log. Without it, a heartbeat only has to say who
+    /// leads, but a Raft that replicates anyway is fine.
     pub replication: bool,
     /// From stage 3: the term, the vote and the log are saved to disk.
     pub durable: bool,

@@ -12,7 +12,8 @@ use node::Addr;
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Op {
     /// Subscribes to all reports: [`Ret::Role`], [`Ret::Install`] and [`Ret::Committed`]. The state
-    /// machine sends this once, right after `scope_boot`, and the replies never end.
+    /// machine sends this once, right after `scope_boot`, and the replies never end. A new `Watch`
+    /// replaces the previous one, and its reports start from the beginning again.
     Watch,
     /// Appends a command to the log. The reply comes right away, and is either [`Ret::Accepted`] or
     /// [`Ret::NotLeader`]. If the command is committed, [`Ret::Committed`] reports it with the same
@@ -61,7 +62,7 @@ pub enum Change {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Ret {
     /// Reply to [`Op::Watch`]: this entry is committed. These reports come in log order, and each
-    /// entry is reported once per boot. They start at the index after the last [`Ret::Install`], or
+    /// entry is reported once per watch. They start at the index after the last [`Ret::Install`], or
     /// at 1 if there wasn't one.
     Committed {
         /// The index of the entry.
@@ -138,11 +139,11 @@ pub enum Refusal {
     NotThere,
     /// The server was removed before. Give the new server another address.
     WasRemoved,
-    /// The learner is too far behind. Retry later.
+    /// The learner has less than nine tenths of the committed entries. Retry later.
     NotCaughtUp,
     /// The server is the last voter.
     LastVoter,
-    /// The other server did not take over within an election timeout. This server continues to
-    /// lead.
+    /// The other server did not take over within the minimum election timeout. This server
+    /// continues to lead.
     TransferTimedOut,
 }
