@@ -62,8 +62,8 @@ pub enum Change {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Ret {
     /// Reply to [`Op::Watch`]: this entry is committed. These reports come in log order, and each
-    /// entry is reported once per watch. They start at the index after the last [`Ret::Install`], or
-    /// at 1 if there wasn't one.
+    /// entry is reported once per watch. They start at the index after the last [`Ret::Install`],
+    /// or at 1 if there wasn't one.
     Committed {
         /// The index of the entry.
         index: Index,

@@ -2,8 +2,8 @@
 //! to begin. You can add modules in `src/whole/`.
 // lab: yours begin
 //!
-//! In this solution, a handler mostly records what it has learned, such as "S2 has entry 7". It then
-//! calls [`Raft::settle`], which does whatever has become possible.
+//! In this solution, a handler mostly records what it has learned, such as "S2 has entry 7". It
+//! then calls [`Raft::settle`], which does whatever has become possible.
 // lab: yours end
 
 // lab: yours begin

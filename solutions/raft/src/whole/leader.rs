@@ -3,8 +3,8 @@
 //!
 //! Each follower has at most one request with entries in flight. Whatever clients propose in the
 //! meantime goes into the next request, so batches grow with the load. Heartbeats are empty, and go
-//! out in numbered rounds. If a follower answers a round that started after our request, but not the
-//! request, we take the request for lost and send it again.
+//! out in numbered rounds. If a follower answers a round that started after our request, but not
+//! the request, we take the request for lost and send it again.
 
 use super::lease::{Lease, Transfer};
 use super::log::Log;
@@ -219,6 +219,7 @@ impl Raft {
         ours: T,
         theirs: impl Fn(&Peer) -> T,
     ) -> T {
+        // We track every member except ourselves.
         let reached = |voter| leader.peers.get(&voter).map_or(ours, &theirs);
         self.membership().reached_by_quorum(reached)
     }
@@ -232,8 +233,8 @@ impl Raft {
     }
 }
 
-/// What a leader's requests are made from. It's separate from [`Leader`] so that we can use it while
-/// we change a [`Peer`].
+/// What a leader's requests are made from. It's separate from [`Leader`] so that we can use it
+/// while we change a [`Peer`].
 pub struct Sender<'a> {
     pub term: Term,
     pub round: u64,

@@ -374,8 +374,8 @@ fn a_long_log_is_sent_in_parts(t: &mut sim::Test) {
         // The limit is approximate, so the last entry may cross it.
         let before_last: usize = sizes.iter().rev().skip(1).sum();
         let text = format!(
-            "`max_bytes` is {max_bytes}, but the leader sent one request with commands of {sizes:?} \
-             bytes. A real server's network drops a message that's too large"
+            "`max_bytes` is {max_bytes}, but the leader sent one request with commands of \
+             {sizes:?} bytes. A real server's network drops a message that's too large"
         );
         t.check(before_last <= max_bytes, text);
     }

@@ -241,7 +241,9 @@ fn a_new_leader_knows_what_was_committed_before_it_answers() {
         let mut one = One::boot_from(S1, cfg, one.files);
         one.slow_disk = true;
         one.fire(ELECTION);
-        let (told, _) = one.ask(Op::Read);
+        let (mut told, _) = one.ask(Op::Read);
+        one.fire(HEARTBEAT);
+        told.extend(one.told());
         let text = "the replies to a read when the only server has restarted and its first entry \
              isn't on disk yet";
         t.same(told, vec![], text);

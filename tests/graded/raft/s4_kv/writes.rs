@@ -211,8 +211,8 @@ fn a_write_may_be_committed_by_the_next_leader(t: &mut sim::Test) {
     );
     let (mut one, mine) = ask();
     one.hear(S2, append(2, (2, 1), vec![no_op], 3));
-    let text = "the reply to a write that S1 accepted in term 1 and S2 committed in term 2 (Raft has \
-         to report the commit before its new role)";
+    let text = "the reply to a write that S1 accepted in term 1 and S2 committed in term 2 (Raft \
+         has to report the commit before its new role)";
     t.same(one.answer(mine), done(None), text);
 }
 

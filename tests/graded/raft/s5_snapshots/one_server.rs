@@ -77,8 +77,8 @@ fn a_snapshot_takes_the_place_of_the_log() {
         one.hear(S1, append(3, (0, 0), entries(1, &[1, 1, 2, 2, 3]), 4));
         compact(&mut one, 2);
         let is_kept = one.files.0.values().any(|bytes| bytes.windows(4).any(|w| w == b"e1.1"));
-        let text = "entry 1 is in the snapshot, but its command is still in a file, so the disk would \
-             fill up";
+        let text = "entry 1 is in the snapshot, but its command is still in a file, so the disk \
+             would fill up";
         t.check(!is_kept, text);
         let again = One::boot_from(S2, cfg, one.files.clone());
         t.same(
@@ -487,7 +487,8 @@ fn the_image_holds_what_a_server_needs() {
 #[test]
 fn a_membership_in_the_log_is_in_the_snapshot() {
     grade("G-I12 SnapshotLabel", |t| {
-        // Only stage 6 requires a Raft to take its members from the log, and it repeats these checks.
+        // Only stage 6 requires a Raft to take its members from the log, and it repeats these
+        // checks.
         let changed = One::boot(S1, with_entry(2, &THREE, Membership::of(FIVE)));
         if changed.view().membership.has(S5) {
             labels_follow_the_changes(t);

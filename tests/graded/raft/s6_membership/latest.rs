@@ -1,6 +1,6 @@
-//! Elections, commits and reads count the latest voters in the log, and nobody else. Other tests call
-//! these checks. Most use an earlier stage's configuration, so that they need nothing else from this
-//! stage.
+//! Elections, commits and reads count the latest voters in the log, and nobody else. Other tests
+//! call these checks. Most use an earlier stage's configuration, so that they need nothing else
+//! from this stage.
 
 use super::*;
 
@@ -132,8 +132,8 @@ pub fn a_leader_commits_nothing_alone(t: &mut sim::Test) {
     t.same(seen, (true, Index(0)), text);
 }
 
-/// S1 is being removed. Until this is committed, it may start an election, but its own vote does not
-/// count.
+/// S1 is being removed. Until this is committed, it may start an election, but its own vote does
+/// not count.
 pub fn a_voter_that_leaves_may_stand(t: &mut sim::Test) {
     let members = Payload::Config(Membership::of([S2, S3, S4]));
     let initial_log = vec![Entry { term: Term(1), payload: members }];

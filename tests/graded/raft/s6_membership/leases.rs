@@ -212,13 +212,6 @@ fn a_lease_bears_clocks_that_drift() {
                 w.set_rate(S3, 10_000);
                 draws(w, ms(10_000), ms(19_000));
                 w.fire(S1, &ELECTION);
-                // Even after its first boot, a server may act as if it had just heard from a leader.
-                if !w.run_until(ms(1_000), |w| see(w, S1).leads()) {
-                    w.partition(&[&[S1], &[S2], &[S3]]);
-                    w.run_for(ms(10_000));
-                    w.heal();
-                    w.fire(S1, &ELECTION);
-                }
                 s1_leads(w, ms(1_000));
                 w.run_for(ms(10_000 + 500 * offset));
                 w.isolate(S1);

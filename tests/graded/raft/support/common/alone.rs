@@ -105,8 +105,8 @@ impl<N: Server> Alone<N> {
         let result = AppendResult::Match(Index(index));
         self.hear(from, Msg::Appended(Appended { term, round, result }))
     }
-    /// Lets `time` pass, and fires each timer when it's due. Only `followers` answer the heartbeats,
-    /// and their logs match up to `index`.
+    /// Lets `time` pass, and fires each timer when it's due. Only `followers` answer the
+    /// heartbeats, and their logs match up to `index`.
     pub fn run(&mut self, time: Duration, followers: &[Addr], index: u64) {
         /// Ends the run if a timer keeps setting itself with no delay.
         const MAX_TIMERS: usize = 10_000;

@@ -1,5 +1,5 @@
-//! Snapshots on a single server, and the checks of the members in their labels, which stages 5 and 6
-//! share.
+//! Snapshots on a single server, and the checks of the members in their labels, which stages 5 and
+//! 6 share.
 
 use super::*;
 use dist_raft::InstallSnapshot;
