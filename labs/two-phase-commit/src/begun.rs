@@ -1,73 +1,10 @@
-//! How a bank handles requests about a transaction whose work is gone (from stage 3 on). Provided
-//! code, which no task needs.
-//!
-//! The tasks forget a transaction when it ends, and a crash makes them forget its unprepared work.
-//! A late copy of that work would then look new, and a one-phase commit of it would look like a
-//! repeated commit. The handlers keep a [`Begun`] to tell these cases apart.
-//!
-//! A [`Begun`] has to survive a restart, but the format of the log and the checkpoint is yours. It
-//! therefore has a file of its own, and it's kept inside [`crate::Accounts`], where it sees each
-//! commit that your recovery replays.
-//!
-//! A bank may also restore commits without replaying them, and then we can't tell lost work from a
-//! repeated commit. We notice this from a missing log, or from an account whose writer we never saw
-//! commit. Such a bank confirms every commit of a transaction from before its restart.
-//!
-//! A commit that isn't replayed can go unnoticed if it left nothing in the accounts, because it
-//! only read or its accounts were closed. The bank then replies "aborted" if it's repeated.
+//! What the guided route's handlers remember about the transactions that have started at a bank.
+//! Provided code, which no task needs.
 
-use crate::account::Statement;
-use crate::names::{Decision, Gid};
-use crate::participant::Participant;
-use crate::write_ahead_log::LOG_FILE;
-use node::{Addr, Ctx, load, save};
+use crate::names::Gid;
+use crate::recent::Recent;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
-use std::convert::identity;
-
-/// The file in which a bank keeps its [`Begun`].
-const BEGUN_FILE: &str = "begun";
-
-/// The directory that task 1.6 gets as its disk when none of its own files exists.
-const EMPTY_DISK: &str = "first-start/";
-
-/// How many transactions of each coordinator a [`Newest`] holds.
-const REMEMBERED: usize = 1_000;
-
-/// The newest transactions of each coordinator. Coordinators count independently, so a busy one
-/// must not make another's numbers look old.
-#[derive(Clone, Hash, Debug, Default, Serialize, Deserialize)]
-struct Newest(BTreeMap<Addr, BTreeSet<Gid>>);
-
-impl Newest {
-    /// Adds `gid`. Returns false if it's already there, or so old that it may have been dropped.
-    fn insert(&mut self, gid: Gid) -> bool {
-        let newest = self.0.entry(gid.coordinator).or_default();
-        let is_new = newest.insert(gid);
-        if newest.len() > REMEMBERED {
-            return newest.pop_first() != Some(gid);
-        }
-        is_new
-    }
-
-    fn remove(&mut self, gid: Gid) {
-        self.0.retain(|_, newest| {
-            newest.remove(&gid);
-            !newest.is_empty()
-        });
-    }
-
-    fn contains(&self, gid: Gid) -> bool {
-        self.0.values().any(|newest| newest.contains(&gid))
-    }
-
-    /// Whether `gid` is there, or so old that it may have been dropped.
-    fn covers(&self, gid: Gid) -> bool {
-        self.0.get(&gid.coordinator).is_some_and(|newest| {
-            newest.contains(&gid) || newest.len() == REMEMBERED && newest.first() > Some(&gid)
-        })
-    }
-}
+use std::collections::BTreeSet;
 
 /// The transactions that have started at this bank.
 ///
@@ -77,18 +14,18 @@ impl Newest {
 #[allow(clippy::derived_hash_with_manual_eq)]
 #[derive(Clone, Hash, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Begun {
-    started: Newest,
+    pub(crate) started: Recent,
     /// The ones that haven't been asked to vote or told a decision. If the bank no longer has one
     /// of them, its work is gone.
-    only_worked: Newest,
+    pub(crate) only_worked: Recent,
     /// Whether the bank has ever restored commits without replaying them.
-    misses_commits: bool,
+    pub(crate) misses_commits: bool,
     /// During recovery: the accounts' writers that were restored and not replayed.
     #[serde(skip)]
     restored: BTreeSet<Gid>,
-    /// The value of `started` in [`BEGUN_FILE`].
+    /// The value of `started` in the bank's file.
     #[serde(skip)]
-    on_disk: Newest,
+    pub(crate) on_disk: Recent,
 }
 
 /// Always true, so that [`crate::Accounts`] equal their copy in a checkpoint.
@@ -101,7 +38,7 @@ impl Eq for Begun {}
 
 impl Begun {
     /// Notes that `gid` starts now. Returns false if it may have started before.
-    fn start(&mut self, gid: Gid) -> bool {
+    pub(crate) fn start(&mut self, gid: Gid) -> bool {
         let is_new = self.started.insert(gid);
         if is_new {
             self.only_worked.insert(gid);
@@ -120,104 +57,25 @@ impl Begun {
         self.started.insert(gid);
     }
 
-    fn note_writers(&mut self, writers: impl IntoIterator<Item = Gid>) {
+    pub(crate) fn note_writers(&mut self, writers: impl IntoIterator<Item = Gid>) {
         let unseen = writers.into_iter().filter(|gid| !self.started.covers(*gid));
         self.restored.extend(unseen);
     }
 
     /// After recovery, adds what was `stored` before the crash.
-    fn merge(&mut self, stored: Begun) {
+    pub(crate) fn merge(&mut self, stored: Begun) {
         self.on_disk = stored.started.clone();
         let restored = std::mem::take(&mut self.restored);
         let is_news = |gid: &Gid| !stored.started.covers(*gid) || stored.only_worked.contains(*gid);
         self.misses_commits |= stored.misses_commits || restored.iter().any(is_news);
         if !self.misses_commits {
             // A transaction that the log has committed since is already known, so `start` skips it.
-            for gid in stored.only_worked.0.into_values().flatten() {
+            for gid in stored.only_worked.into_gids() {
                 self.start(gid);
             }
         }
-        for gid in stored.started.0.into_values().flatten().chain(restored) {
+        for gid in stored.started.into_gids().chain(restored) {
             self.started.insert(gid);
         }
-    }
-}
-
-impl Participant {
-    /// Whether this step of the work of `gid` may run. A late copy must not bring back a
-    /// transaction that has ended here. A repeated commit would move its money again, and another
-    /// bank that asks about it would be told to abort.
-    pub(crate) fn admits_work(
-        &mut self,
-        cx: &mut Ctx<'_, Self>,
-        gid: Gid,
-        step: u32,
-        statements: &[Statement],
-    ) -> bool {
-        if !self.branches.contains_key(&gid) && !self.accounts.begun.start(gid) {
-            return false;
-        }
-        // A request for a vote doesn't say how many steps there were. If a copy of step 1 could
-        // start the transaction again after a crash, the bank would vote yes without this change.
-        if step > 1 && statements.iter().any(|it| it.action.writes()) {
-            self.never_start_again(cx, gid);
-        }
-        true
-    }
-
-    /// How `gid` really ends when the bank is told `decision`. A one-phase commit can arrive after
-    /// the bank has given up the work, or lost it in a crash. Call this before task 1.4.
-    pub(crate) fn true_end(
-        &mut self,
-        cx: &mut Ctx<'_, Self>,
-        gid: Gid,
-        decision: Decision,
-    ) -> Decision {
-        let is_unknown = !self.branches.contains_key(&gid);
-        if decision == Decision::Commit && is_unknown && !self.accounts.has_writer(gid) {
-            if !self.accounts.begun.misses_commits {
-                // If the bank had committed `gid`, it would remember that it has started.
-                self.accounts.begun.start(gid);
-            }
-            if self.accounts.begun.only_worked.contains(gid) {
-                self.never_start_again(cx, gid);
-                return Decision::Abort;
-            }
-        }
-        self.accounts.begun.note_past_work(gid);
-        decision
-    }
-
-    /// Makes sure that not even a crash lets a copy of its work start `gid` again. Costs one forced
-    /// write, unless the file already has the transaction.
-    pub(crate) fn never_start_again(&mut self, cx: &mut Ctx<'_, Self>, gid: Gid) {
-        if !self.accounts.begun.on_disk.contains(gid) {
-            self.store_begun(cx);
-        }
-    }
-
-    pub(crate) fn store_begun(&mut self, cx: &mut Ctx<'_, Self>) {
-        let begun = &mut self.accounts.begun;
-        begun.on_disk = begun.started.clone();
-        save(&mut cx.disk(), BEGUN_FILE, begun);
-        cx.disk().sync(BEGUN_FILE);
-    }
-
-    /// Recovers the bank with task 1.6, and adds what [`BEGUN_FILE`] remembers.
-    pub(crate) fn recover_with_begun(cx: &mut Ctx<'_, Self>) -> Participant {
-        let stored: Option<Begun> = load(&cx.disk(), BEGUN_FILE);
-        let files = cx.disk().list();
-        let is_ours = |file: &String| file == BEGUN_FILE || file.starts_with(EMPTY_DISK);
-        let is_first_start = files.iter().all(is_ours);
-        // Task 1.6 may expect its own files on any disk that isn't empty.
-        let hides_ours = is_first_start && stored.is_some();
-        let dir = if hides_ours { EMPTY_DISK } else { "" };
-        let (mut bank, _) = cx.scope_with(cx.cfg(), dir, identity, identity, Participant::recover);
-        let writers: Vec<Gid> = bank.accounts.rows().filter_map(|row| row.writer).collect();
-        let begun = &mut bank.accounts.begun;
-        begun.misses_commits = !is_first_start && !files.iter().any(|file| file == LOG_FILE);
-        begun.note_writers(writers);
-        begun.merge(stored.unwrap_or_default());
-        bank
     }
 }

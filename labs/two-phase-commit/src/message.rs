@@ -43,8 +43,8 @@ pub enum Request {
     /// or [`Reply::Refused`].
     Work {
         /// Numbers the transaction's work requests to this participant, starting at 1. A duplicate
-        /// is ignored or rejected. A participant also rejects the request if it doesn't have the
-        /// previous step.
+        /// is ignored, or rejected if the transaction is past its work. A participant also rejects
+        /// the request if it doesn't have the previous step.
         step: u32,
         /// The statements.
         statements: Vec<Statement>,

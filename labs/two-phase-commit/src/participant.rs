@@ -13,33 +13,8 @@ use crate::write_ahead_log::{BankRecord, LOG_FILE};
 use node::{Addr, Ctx, OpId, append_record};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
-/// The configuration of a [`Participant`]. [`ParticipantConfig::of_stage`] turns off the features
-/// that you write in later stages.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ParticipantConfig {
-    /// The accounts that the bank has when it first starts, with their balances.
-    pub accounts: Vec<(Account, i64)>,
-    /// How many transactions may be prepared at the same time (`max_prepared_transactions` in
-    /// PostgreSQL).
-    pub max_prepared: usize,
-    /// When the log grows beyond this many bytes, the bank writes a checkpoint.
-    pub log_limit: u64,
-    /// From stage 3 on: whether the participant takes action when it stops hearing about a
-    /// transaction.
-    pub recovers: bool,
-    /// How long the participant waits for a message about a transaction before it takes action.
-    pub silence: Duration,
-    /// From stage 4 on: whether [`crate::Action::Share`] takes locks, and transactions wait for
-    /// locks.
-    pub serializable: bool,
-    /// How long a transaction waits for a lock before it checks whether it should give up.
-    pub lock_patience: Duration,
-    /// From stage 4 on: whether the bank votes [`Vote::ReadOnly`] on a transaction that hasn't
-    /// changed anything here. PostgreSQL doesn't have this vote.
-    pub read_only_votes: bool,
-}
+pub(crate) use crate::config::ParticipantConfig;
 
 /// What a transaction has done at this participant.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]

@@ -110,7 +110,7 @@ pub struct Row {
 #[serde(transparent)]
 pub struct Accounts {
     balances: BTreeMap<Account, (i64, Option<Gid>)>,
-    /// Only the provided handlers use this. See `begun.rs`.
+    /// Only the handlers of the guided route use this.
     #[serde(skip)]
     pub(crate) begun: Begun,
 }

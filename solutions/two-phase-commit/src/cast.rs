@@ -1,12 +1,12 @@
 //! A simulated node that plays one of this lab's roles. Provided.
 
 use crate::client::Client;
-use crate::coordinator::{Coordinator, CoordinatorConfig};
+use crate::config::{CoordinatorConfig, ParticipantConfig};
 use crate::database::{Database, DatabaseConfig};
 use crate::driver::{Driver, DriverConfig};
 use crate::message::{Msg, Op, Ret, Timer};
-use crate::participant::{Participant, ParticipantConfig};
 use crate::view::View;
+use crate::{Coordinator, Participant};
 
 node::cast! {
     /// A node of the simulation.

@@ -11,31 +11,11 @@ use crate::message::{Job, Msg, Request, Timer};
 use crate::names::{Decision, Gid, Outcome, Past, Vote};
 use node::{Addr, Ctx, OpId, append_record, load, save};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::time::Duration;
+
+pub(crate) use crate::config::CoordinatorConfig;
 
 /// The file where `Coordinator::begin_epoch` keeps whatever it needs to know at the next start.
 pub const EPOCH_FILE: &str = "epoch";
-
-/// The configuration of a [`Coordinator`]. [`CoordinatorConfig::of_stage`] turns off the features
-/// that you write in later stages.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct CoordinatorConfig {
-    /// How long the coordinator waits for a transaction's work, and then again for its votes,
-    /// before it aborts the transaction. This is shorter than
-    /// [`crate::ParticipantConfig::silence`], because otherwise participants would give up on
-    /// transactions that are still running.
-    pub patience: Duration,
-    /// From stage 3 on: whether the coordinator replies to participants in doubt, resends commits,
-    /// and eventually forgets them.
-    pub recovers: bool,
-    /// How often the coordinator resends a commit to the participants that haven't acknowledged it.
-    pub repeat_every: Duration,
-    /// How many commits the coordinator still remembers after all their participants have
-    /// acknowledged them, so that it can tell a client the outcome.
-    pub remember: usize,
-    /// When the log grows beyond this many bytes, the coordinator shortens it.
-    pub log_limit: u64,
-}
 
 /// A transaction that hasn't been decided yet.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]

@@ -9,24 +9,10 @@ use crate::names::{Decision, Gid, Outcome, Past};
 use crate::view::{CommittedView, CoordinatorView, UndecidedView};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 /// A transaction from [`Op::Begin`] counts as abandoned after this many times
 /// [`CoordinatorConfig::patience`]. Its client may take a long time, but it may also have crashed.
 const ABANDONED_AFTER: u32 = 1_000;
-
-impl CoordinatorConfig {
-    /// The configuration for this stage (2 to 5), with the features of later stages turned off.
-    pub fn of_stage(stage: u32) -> Self {
-        CoordinatorConfig {
-            patience: Duration::from_millis(150),
-            recovers: stage >= 3,
-            repeat_every: Duration::from_millis(100),
-            remember: 0,
-            log_limit: 1 << 20,
-        }
-    }
-}
 
 impl Coordinator {
     /// Tells a transaction's client what was decided.

@@ -10,23 +10,6 @@ use crate::view::{BranchView, ParticipantView};
 use crate::write_ahead_log::LOG_FILE;
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use std::collections::BTreeSet;
-use std::time::Duration;
-
-impl ParticipantConfig {
-    /// The configuration for this stage (1 to 4), with the features of later stages turned off.
-    pub fn of_stage(stage: u32, accounts: &[(Account, i64)]) -> Self {
-        ParticipantConfig {
-            accounts: accounts.to_vec(),
-            max_prepared: 64,
-            log_limit: 1 << 20,
-            recovers: stage >= 3,
-            silence: Duration::from_millis(200),
-            serializable: stage >= 4,
-            lock_patience: Duration::from_millis(100),
-            read_only_votes: stage >= 4,
-        }
-    }
-}
 
 impl Participant {
     /// Carries out a request. Replies right away, or later if the request has to wait for a lock.
