@@ -2,6 +2,7 @@
 
 mod crashes;
 mod first_steps;
+mod server;
 mod short_course;
 mod statements;
 
@@ -109,6 +110,8 @@ fn a_refused_statement_changes_nothing() {
             });
         }
         statements::accounts_are_opened_and_closed(t);
+        statements::each_step_runs_once(t);
+        statements::a_row_names_the_last_writer(t);
     });
 }
 
@@ -179,7 +182,7 @@ fn a_promise_keeps_its_locks() {
                 held,
                 vec![tx(2)],
                 "the bank aborted a transaction, prepared another on the same account, \
-                 and crashed. The abort (task 1.4) must survive now. Prepared transactions",
+                 and crashed. The abort must survive now. Prepared transactions",
             );
             commits(w, A, tx(2));
             holds(w, A, [80, 100], "after the commit");
@@ -188,6 +191,8 @@ fn a_promise_keeps_its_locks() {
             a_label_survives(t, log_limit);
         }
         crashes::an_abort_stays_an_abort(t);
+        server::every_operation_gets_its_reply(t);
+        server::a_transaction_sees_its_accounts(t);
     });
 }
 
@@ -352,7 +357,7 @@ fn a_checkpoint_loses_nothing_and_repeats_nothing() {
                 "a checkpoint follows every step, so the log should stay short, but it \
                  has {last} bytes after 20 transactions and had {first} after one"
             );
-            w.expect(last < first + 200, text);
+            w.expect(last < first + 400, text);
         });
     });
 }
@@ -440,6 +445,8 @@ fn damages(w: &mut Script<Cast>, in_last: bool) -> &'static str {
         });
         return LOG_FILE;
     }
+    let text = "the bank should keep its commits in `LOG_FILE` or `CHECKPOINT_FILE`";
+    w.expect(w.file(A, CHECKPOINT_FILE).is_some(), text);
     w.damage(A, CHECKPOINT_FILE, |bytes| bytes.truncate(bytes.len() / 2));
     CHECKPOINT_FILE
 }

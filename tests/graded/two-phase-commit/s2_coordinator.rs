@@ -3,9 +3,10 @@
 //!
 //! The coordinator always asks for votes, because a one-phase commit has a risk. If a crash wipes
 //! out the work, the commit looks like a repeated one, and a bank from stage 1 replies "committed".
-//! `begun.rs` tells the two apart from stage 3 on. `bank-server` only allows a one-phase commit on
-//! the connection that did the work, which a crash breaks.
+//! From stage 3 on, a bank tells the two apart. `bank-server` only allows a one-phase commit on the
+//! connection that did the work, which a crash breaks.
 
+mod clients;
 mod crashes;
 mod first_steps;
 mod short_course;
@@ -13,10 +14,10 @@ mod votes;
 
 use crate::support::*;
 use dist_commit::{
-    Cast, CastConfig, CoordinatorConfig, DECISION_FILE, DecisionRecord, Gid, Job, Msg, Op, Past,
-    Refused, Reply, Request, Ret, Timer, Vote,
+    Cast, CastConfig, CoordinatorConfig, Gid, Job, Msg, Op, Refused, Reply, Request, Ret, Timer,
+    Vote,
 };
-use node::{Addr, OpId, record};
+use node::{Addr, OpId};
 use sim::explore::{Budget, Scope};
 use sim::{FaultKind, Faults, Script, grade, ms};
 use std::collections::BTreeSet;
@@ -138,6 +139,7 @@ fn every_participant_has_a_vote() {
                 "only the first transfer should be committed. Balances",
             );
         });
+        clients::each_job_runs_once(t);
     });
 }
 
@@ -217,6 +219,7 @@ fn a_missing_vote_is_a_no() {
         });
 
         votes::the_votes_have_their_own_time(t);
+        clients::lost_work_times_out(t);
     });
 }
 
@@ -299,75 +302,19 @@ fn a_decision_is_final() {
                 "balances a second after the transfer was committed",
             );
         });
+        clients::an_abort_only_ends_what_is_undecided(t);
+        clients::half_of_a_run_is_not_committed(t);
     });
 }
 
 #[test]
 fn a_restart_reads_every_decision() {
     grade("F-I5 WAL rule", |t| {
-        let scene = coordinated(2, &[A, B]).configured(|_, cfg| {
-            if let CastConfig::Coordinator(cfg) = cfg {
-                cfg.remember = 100;
-            }
-        });
-
-        t.script(&scene, (), |w| {
-            let last = succeeds(w, transfer(A, B, 10), "both banks can commit");
-            let old = |seq: u32| Gid { seq: 1_000 + seq, ..last };
-            let past = Past { committed: BTreeSet::from([old(1)]), dropped: None };
-            let records = [
-                DecisionRecord::Past(past),
-                DecisionRecord::Committed(old(2), BTreeSet::from([A, B])),
-                DecisionRecord::Committed(old(3), BTreeSet::from([B])),
-                DecisionRecord::Ended(old(2)),
-            ];
-            let mut log: Vec<u8> = records.iter().flat_map(record).collect();
-            let torn = record(&DecisionRecord::Committed(old(4), BTreeSet::from([A])));
-            log.extend(&torn[..torn.len() - 2]);
-
-            w.crash(COORDINATOR);
-            w.damage(COORDINATOR, DECISION_FILE, |file| *file = log);
-            w.restart(COORDINATOR);
-            let view = see_coordinator(w);
-            w.expect_eq(
-                unfinished(w),
-                vec![old(3)],
-                "`committed`, after reading a log with a torn end",
-            );
-            w.expect_eq(
-                view.past,
-                vec![old(1), old(2)],
-                "`past`, after reading a log with a torn end",
-            );
-
-            let next = succeeds(w, transfer(A, B, 10), "both banks can commit");
-            restarts(w, COORDINATOR);
-            w.expect_eq(
-                w.stopped(COORDINATOR),
-                None,
-                "a commit was written after a torn end, which task 2.5 must remove first. The \
-                 coordinator's message when it restarted",
-            );
-            w.expect_eq(
-                unfinished(w),
-                vec![old(3), next],
-                "`committed`, after another commit was written following a torn end",
-            );
-
-            w.crash(COORDINATOR);
-            w.damage(COORDINATOR, DECISION_FILE, |file| file[9] ^= 1);
-            w.restart(COORDINATOR);
-            let stop_message = w.stopped(COORDINATOR).unwrap_or_default();
-            w.expect(
-                stop_message.starts_with("broken disk:"),
-                "the log's first record is damaged, so the coordinator should stop with `broken \
-                 disk: …`",
-            );
-        });
-
-        crashes::other_logs_are_read(t);
+        crashes::a_torn_record_is_removed(t);
+        crashes::a_damaged_record_stops_the_coordinator(t);
         crashes::every_state_has_its_outcome(t);
-        crashes::what_was_dropped_is_read(t);
+        crashes::an_empty_log_is_a_first_start(t);
+        clients::a_lost_transaction_is_not_committed(t);
     });
 }
 

@@ -4,6 +4,7 @@
 mod first_steps;
 mod forgetting;
 mod inquiries;
+mod late_requests;
 
 use crate::support::*;
 use dist_commit::{
@@ -118,6 +119,8 @@ fn an_unprepared_transaction_is_given_up() {
         });
 
         inquiries::what_was_given_up_gets_a_no(t);
+        late_requests::ended_work_does_not_start_again(t);
+        late_requests::a_commit_is_only_confirmed_if_it_happened(t);
     });
 }
 
@@ -152,6 +155,7 @@ fn a_commit_is_remembered_until_the_last_acknowledgement() {
                 );
             });
         }
+        forgetting::a_commit_is_repeated_until_it_is_acknowledged(t);
     });
 }
 
@@ -221,6 +225,7 @@ fn a_crashed_coordinator_presumes_abort() {
             w.release(COORDINATOR, C);
             w.run_for(MOMENT);
         });
+        inquiries::inquiries_do_not_keep_a_bank_from_asking(t);
     });
 }
 
@@ -290,11 +295,11 @@ fn a_bank_says_only_what_it_knows() {
                 "A committed the transfer and unlocked its account",
             );
             w.run_for(questions());
-            let still_prepared = promises(w, B).contains(&gid);
+            // A bank that keeps a list of its commits can still tell B.
             w.expect(
-                still_prepared,
-                "B should stay prepared: A committed the transfer, even though it's no longer \
-                 any account's last writer",
+                promises(w, B).contains(&gid) || money(w, &[B]) == [110],
+                "B shouldn't abort: A committed the transfer, even though it's no longer any \
+                 account's last writer",
             );
 
             w.heal();
@@ -412,6 +417,7 @@ fn a_late_client_is_told_the_truth() {
 
         forgetting::only_what_was_dropped_is_unknown(t);
         inquiries::a_commit_is_never_called_aborted(t);
+        forgetting::an_abandoned_transaction_is_aborted(t);
     });
 }
 
@@ -491,6 +497,7 @@ fn a_shorter_log_says_the_same() {
                 ),
             );
         });
+        forgetting::a_shorter_log_keeps_the_epoch(t);
     });
 }
 

@@ -323,7 +323,8 @@ fn the_oldest_is_never_refused() {
             holds(w, A, [91, 91], "after all commits");
         });
 
-        waiting::the_timer_keeps_its_time(t);
+        waiting::a_busy_bank_breaks_a_deadlock(t);
+        waiting::a_deadlock_can_form_during_a_wait(t);
         waiting::a_late_timer_ends_nothing(t);
         waiting::every_circle_is_broken(t);
     });
@@ -369,6 +370,8 @@ fn nobody_waits_because_others_keep_coming() {
         waiting::work_goes_on_in_its_order(t);
         waiting::ended_work_is_dropped(t);
         waiting::refusals_follow_each_other(t);
+        waiting::half_done_work_is_not_committed(t);
+        waiting::abandoned_work_frees_its_locks(t);
     });
 }
 
@@ -429,6 +432,7 @@ fn a_reader_forces_no_write() {
         }
 
         conflicts::only_a_known_reader_votes_read_only(t);
+        conflicts::a_reader_can_be_prepared(t);
     });
 }
 

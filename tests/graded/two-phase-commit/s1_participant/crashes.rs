@@ -21,7 +21,7 @@ pub fn an_abort_stays_an_abort(t: &mut Test) {
             commits(w, A, tx(3));
             restarts(w, A);
             let when = "after two aborts, a commit on the same account, and a crash";
-            let text = format!("{when}, the abort (task 1.4) must survive. Prepared transactions");
+            let text = format!("{when}, the abort must survive. Prepared transactions");
             w.expect_eq(promises(w, A), vec![], text);
             holds(w, A, [80, 100], when);
         });

@@ -2,7 +2,7 @@
 
 use super::configured;
 use crate::support::*;
-use dist_commit::{Action, LOG_FILE, Refused, Vote};
+use dist_commit::{Action, Decision, LOG_FILE, Refused, Reply, Request, Vote};
 use sim::Test;
 
 /// Every action that writes takes the lock, and no action that reads does.
@@ -109,13 +109,60 @@ pub fn a_late_decision_changes_nothing(t: &mut Test) {
         for when in
             ["after duplicates of old commits", "after duplicates of old commits and a restart"]
         {
-            for n in [2, 1, 4] {
+            for n in [2, 1] {
                 commits(w, A, tx(n));
             }
+            // The crash lost this work, so the bank may report either end.
+            let reply = ask(w, A, tx(4), Request::Finish(Decision::Commit));
+            let text = "a commit of a transaction that the bank doesn't know should get `Finished`";
+            w.expect(matches!(reply, Some(Reply::Finished(_))), format!("{text}, not {reply:?}"));
             aborts(w, A, tx(5));
             holds(w, A, [70, 100], when);
             w.expect_eq(promises(w, A), vec![tx(3)], format!("{when}: the prepared transactions"));
             restarts(w, A);
         }
+    });
+}
+
+/// Checks a step that arrives twice, one that follows a missing step, and one that follows the vote.
+pub fn each_step_runs_once(t: &mut Test) {
+    t.script(&by_hand(&[A]), Promise::default(), |w| {
+        does(w, tx(1), 1, &[add(A, -10)]);
+        ask(w, A, tx(1), work(1, &[add(A, -10)]));
+        does(w, tx(1), 2, &[add(A, -1)]);
+        ask(w, A, tx(1), work(1, &[add(A, -10)]));
+        votes(w, A, tx(1), Vote::Yes);
+        ask(w, A, tx(1), work(3, &[on(A, 1, Action::Add(5))]));
+        commits(w, A, tx(1));
+        let when = "steps 1 and 2 withdrew 10 and 1, step 1 arrived three times, and a deposit \
+                    arrived after the vote";
+        holds(w, A, [89, 100], when);
+
+        let reply = ask(w, A, tx(2), work(2, &[add(A, -10)]));
+        let text = "the reply to step 2 of a transaction whose step 1 the bank doesn't have";
+        w.expect_eq(reply, Some(Reply::Refused(Refused::Lost)), text);
+        votes(w, A, tx(2), Vote::No);
+    });
+}
+
+/// Checks that replies and the view say which committed transaction changed an account last. The
+/// invariants' checkers rely on that.
+pub fn a_row_names_the_last_writer(t: &mut Test) {
+    t.script(&by_hand(&[A]), (), |w| {
+        does(w, tx(1), 1, &[add(A, -10)]);
+        commits(w, A, tx(1));
+        does(w, tx(2), 1, &[add(A, -10)]);
+        let wanted = vec![Some(tx(1)), None];
+        let shown: Vec<_> = see_bank(w, A).accounts.iter().map(|row| row.writer).collect();
+        w.expect_eq(shown, wanted.clone(), "the `writer` of each account in the view");
+
+        let reply = ask(w, A, tx(2), work(2, &[add(A, -1), on(A, 1, Action::Read)]));
+        let replied = match reply {
+            Some(Reply::Rows { step, rows }) => {
+                Some((step, rows.iter().map(|row| row.writer).collect()))
+            }
+            _ => None,
+        };
+        w.expect_eq(replied, Some((2, wanted)), "the reply's `step`, and each row's `writer`");
     });
 }

@@ -3,13 +3,11 @@
 use super::commits_with_client;
 use crate::support::*;
 use dist_commit::{
-    Cast, CastConfig, CommittedView, Coordinator, CoordinatorConfig, DECISION_FILE, DecisionRecord,
-    Gid, Op, Outcome, Past, Vote,
+    CommittedView, Coordinator, CoordinatorConfig, DECISION_FILE, Gid, Op, Outcome, Vote,
 };
 use node::driver::{self, Files, Output};
-use node::record;
-use sim::{Script, Test, ms};
-use std::collections::BTreeSet;
+use sim::disk::Kept;
+use sim::{Test, ms};
 
 /// Checks that each restart gives the coordinator a higher epoch, even if it committed nothing in
 /// the previous one and the wall clock goes backward.
@@ -48,8 +46,7 @@ pub fn a_commit_of_one_writer_is_durable(t: &mut Test) {
     }
 }
 
-/// Checks the outcome that task 2.6 reports for a transaction in each state, before and after a
-/// restart.
+/// Checks the outcome of a transaction in each state, before and after a restart.
 pub fn every_state_has_its_outcome(t: &mut Test) {
     t.script(&coordinated(2, &[A, B]), (), |w| {
         let committed = succeeds(w, transfer(A, B, 10), "both banks can commit");
@@ -78,56 +75,61 @@ pub fn every_state_has_its_outcome(t: &mut Test) {
     });
 }
 
-/// Restarts the coordinator with `log` as its decision log.
-fn starts_with(w: &mut Script<Cast>, log: Vec<u8>) {
-    w.crash(COORDINATOR);
-    w.damage(COORDINATOR, DECISION_FILE, |file| *file = log);
-    w.restart(COORDINATOR);
+/// Crashes the coordinator while it writes its first or its third commit, and checks that it finds
+/// the commits from before and after that one.
+pub fn a_torn_record_is_removed(t: &mut Test) {
+    for (earlier, torn) in [(0, 5), (2, 5), (2, 10)] {
+        t.script(&coordinated(2, &[A, B]), (), |w| {
+            let mut commits = Vec::new();
+            for _ in 0..earlier {
+                commits.push(succeeds(w, transfer(A, B, 10), "both banks can commit"));
+            }
+            let (_, lost) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
+            w.slow_sync(COORDINATOR);
+            w.run_for(ms(5));
+            w.crash_keeping(COORDINATOR, |_| Kept { whole: 0, torn });
+            w.restart(COORDINATOR);
+            let when = format!("a crash left {torn} bytes of a commit's record");
+            w.expect_eq(unfinished(w), commits.clone(), format!("{when}. `committed`"));
+
+            operator_ends(w, lost, &[A, B]);
+            commits.push(succeeds(w, transfer(A, B, 10), "both banks can commit"));
+            restarts(w, COORDINATOR);
+            let text = "another commit was written after them. `committed` after a restart";
+            w.expect_eq(unfinished(w), commits, format!("{when}, and {text}"));
+        });
+    }
 }
 
-/// Restarts the coordinator with three logs: one with more ended commits than `past` may hold, one
-/// that's nothing but a torn record, and one whose last record is damaged.
-pub fn other_logs_are_read(t: &mut Test) {
-    let scene = coordinated(2, &[A, B]).configured(|_, cfg| {
-        if let CastConfig::Coordinator(cfg) = cfg {
-            cfg.remember = 1;
-        }
-    });
-    t.script(&scene, (), |w| {
-        let last = succeeds(w, transfer(A, B, 10), "both banks can commit");
-        let old = |seq: u32| Gid { seq: 1_000 + seq, ..last };
-        let commit = |seq| record(&DecisionRecord::Committed(old(seq), BTreeSet::from([A, B])));
-        let end = |seq| record(&DecisionRecord::Ended(old(seq)));
-        starts_with(w, [commit(1), commit(2), end(1), end(2)].concat());
-        let text = "two commits have ended, and `remember` is 1. `past`";
-        w.expect_eq(see_coordinator(w).past, vec![old(2)], text);
-
-        starts_with(w, commit(1)[..5].to_vec());
-        let next = succeeds(w, transfer(A, B, 10), "both banks can commit");
-        restarts(w, COORDINATOR);
-        w.expect_eq(unfinished(w), vec![next], "`committed`, after a torn first record");
-
-        let mut log = [commit(1), commit(2)].concat();
-        *log.last_mut().expect("two records") ^= 1;
-        starts_with(w, log);
-        let said = w.stopped(COORDINATOR).unwrap_or_default();
-        let text = "the last record is complete but damaged, so the coordinator should stop \
-             with `broken disk: …`";
-        w.expect(said.starts_with("broken disk:"), text);
-    });
+/// Damages the log's first record, or its last one, which is complete rather than torn.
+pub fn a_damaged_record_stops_the_coordinator(t: &mut Test) {
+    for which in ["first", "last"] {
+        t.script(&coordinated(2, &[A, B]), (), |w| {
+            for _ in 0..3 {
+                succeeds(w, transfer(A, B, 10), "both banks can commit");
+            }
+            w.crash(COORDINATOR);
+            let len = w.file(COORDINATOR, DECISION_FILE).map_or(0, |bytes| bytes.len());
+            w.expect(len > 8, "the coordinator should keep its commits in `DECISION_FILE`");
+            // The first 8 bytes are a record's header.
+            let at = if which == "first" { 8 } else { len - 1 };
+            w.damage(COORDINATOR, DECISION_FILE, |file| file[at] ^= 1);
+            w.restart(COORDINATOR);
+            let said = w.stopped(COORDINATOR).unwrap_or_default();
+            let text =
+                "is complete but damaged, so the coordinator should stop with `broken disk: …`";
+            w.expect(said.starts_with("broken disk:"), format!("the log's {which} record {text}"));
+        });
+    }
 }
 
-/// Checks that `Past::dropped` is restored too. No view reveals it before stage 3, so this compares
-/// two coordinators.
-pub fn what_was_dropped_is_read(t: &mut Test) {
-    let [with, without] = [Some(tx(7)), None].map(|dropped| -> Coordinator {
-        let log = record(&DecisionRecord::Past(Past { committed: BTreeSet::new(), dropped }));
-        let mut files = Files([(DECISION_FILE.to_owned(), log.into())].into());
+/// `tx-server` creates the log before the first start, so that it can notice if the log gets lost.
+pub fn an_empty_log_is_a_first_start(t: &mut Test) {
+    let boot = || {
+        let mut files = Files([(DECISION_FILE.to_owned(), Vec::new().into())].into());
         let cfg = CoordinatorConfig::of_stage(2);
-        driver::boot(moment(COORDINATOR), &cfg, &mut files, &mut Output::default())
-    });
-    t.check(
-        with != without,
-        "after a restart, the coordinator ignores what a `Past` record says was dropped",
-    );
+        driver::boot::<Coordinator>(moment(COORDINATOR), &cfg, &mut files, &mut Output::default());
+    };
+    let text = "the coordinator should start on a disk that only has an empty `DECISION_FILE`";
+    t.check(std::panic::catch_unwind(boot).is_ok(), text);
 }

@@ -10,6 +10,13 @@ fn a_bank_without_a_vote_frees_its_account() {
             w.run_for(silence() * 2);
             w.expect(is_free(w, A), "A timed out before it voted, so it should unlock its account");
         });
+
+        // `bank-server` turns `recovers` off, because a person at a prompt can take any time.
+        t.script(&by_hand(&[A]).success(has_rows), (), |w| {
+            does(w, tx(1), 1, &[add(A, -10)]);
+            w.run_for(silence() * 2);
+            w.expect(!is_free(w, A), "`recovers` is off, so A should keep the transaction");
+        });
     });
 }
 

@@ -2,7 +2,9 @@
 
 use super::restarts_with_all;
 use crate::support::*;
-use dist_commit::{Cast, CastConfig, Decision, Gid, Msg, Op, Outcome, Reply, Vote};
+use dist_commit::{
+    Cast, CastConfig, CoordinatorConfig, Decision, Gid, Msg, Op, Outcome, Reply, Vote,
+};
 use sim::disk::Kept;
 use sim::{Scenario, Script, Test, ms};
 use std::collections::BTreeSet;
@@ -160,4 +162,55 @@ pub fn a_crash_keeps_a_part_of_the_shorter_log(t: &mut Test) {
             w.expect_eq(open, vec![first, third], format!("{when}: commits that are still open"));
         });
     }
+}
+
+/// Loses A's acknowledgments. A has no reason to ask, so only a repeated commit can bring another.
+pub fn a_commit_is_repeated_until_it_is_acknowledged(t: &mut Test) {
+    for when in ["is still running", "has restarted"] {
+        t.script(&coordinated(3, &[A]), SafeForget::default(), |w| {
+            all_vote_yes(w, Op::Run(vec![add(A, 1)]), &[A]);
+            w.cut_link(A, COORDINATOR);
+            w.run_for(MOMENT);
+            if when == "has restarted" {
+                restarts(w, COORDINATOR);
+            }
+            w.run_for(ms(500));
+            w.heal();
+            w.run_for(ms(500));
+            let text = "should repeat the commit until A acknowledges it. `committed`";
+            w.expect_eq(unfinished(w), vec![], format!("the coordinator {when}, and {text}"));
+        });
+    }
+}
+
+/// Checks that a client may take a long time over a transaction from `Op::Begin`, but not forever.
+pub fn an_abandoned_transaction_is_aborted(t: &mut Test) {
+    t.script(&coordinated(3, &[A]), (), |w| {
+        let committed = succeeds(w, Op::Run(vec![add(A, 1)]), "A is the only participant");
+        let gid = begins(w);
+        let patience = CoordinatorConfig::of_stage(3).patience;
+        for (wait, wanted, age) in [(990, Outcome::InProgress, 990), (20, Outcome::Aborted, 1_010)]
+        {
+            w.run_for(patience * wait);
+            let seen = outcome(w, gid);
+            w.expect_eq(seen, wanted, format!("the outcome, {age} × `patience` after `Op::Begin`"));
+        }
+
+        let seen = outcome(w, Gid { seq: 99, coordinator: CLIENT, ..committed });
+        w.expect_eq(seen, Outcome::Unknown, "the outcome of another coordinator's transaction");
+    });
+}
+
+/// Checks that no ID is used again after the log was shortened, wherever the epoch is stored.
+pub fn a_shorter_log_keeps_the_epoch(t: &mut Test) {
+    t.script(&remembering(0, 0), (), |w| {
+        let mut last = 0;
+        for _ in 0..3 {
+            let gid = succeeds(w, Op::Run(vec![add(A, 1)]), "A is the only participant");
+            let text = "the coordinator shortened its log and restarted, so it needs a new epoch";
+            w.expect(gid.epoch >= last, format!("{text}, but it began {gid}"));
+            last = gid.epoch.saturating_add(1);
+            restarts(w, COORDINATOR);
+        }
+    });
 }

@@ -2,7 +2,7 @@
 
 use super::{always, questions};
 use crate::support::*;
-use dist_commit::{Action, Cast, CastConfig, Decision, Gid, Msg, Op, Request, Ret, Vote};
+use dist_commit::{Action, Cast, CastConfig, Decision, Gid, Msg, Op, Reply, Request, Ret, Vote};
 use node::Addr;
 use sim::{Script, Test, ms};
 
@@ -55,8 +55,17 @@ pub fn a_bank_is_asked_twice(t: &mut Test) {
         for _ in 0..2 {
             let said = inquires(w, A, tx(1));
             w.expect_eq(said, None, "the reply from a bank that is also in doubt");
-            let said = inquires(w, A, tx(9));
-            w.expect_eq(said, None, "the reply about an unknown transaction");
+        }
+        // A bank that remembers all its commits may say "abort", but then it's bound by that.
+        match inquires(w, A, tx(9)) {
+            Some(Decision::Abort) => {
+                ask(w, A, tx(9), work(1, &[on(A, 1, Action::Add(1))]));
+                let vote = ask(w, A, tx(9), prepare());
+                let text = "the bank replied `Abort` about a transaction that it didn't know. Its \
+                            vote, after that transaction's work arrived";
+                w.expect_eq(vote, Some(Reply::Vote(Vote::No)), text);
+            }
+            said => w.expect_eq(said, None, "the reply about an unknown transaction"),
         }
         commits(w, A, tx(1));
         for _ in 0..2 {
@@ -131,5 +140,26 @@ pub fn a_lost_abort_is_asked_for(t: &mut Test) {
             "the coordinator is reachable again, so A should learn the decision",
         );
         w.expect_eq(money(w, &[A]), vec![100], "A's balance");
+    });
+}
+
+/// B asks a little more often than A, as it does if its clock is fast, and only A can reach the
+/// coordinator.
+pub fn inquiries_do_not_keep_a_bank_from_asking(t: &mut Test) {
+    let scene = coordinated(3, &[A, B]).configured(|bank, cfg| {
+        if let (B, CastConfig::Participant(cfg)) = (bank, cfg) {
+            cfg.silence -= ms(2);
+        }
+    });
+    t.script(&scene, Agreement::default(), |w| {
+        succeeds(w, transfer(A, B, 10), "both banks can commit");
+        all_vote_yes(w, transfer(A, B, 10), &[A, B]);
+        w.cut_link(B, COORDINATOR);
+        w.crash(COORDINATOR);
+        w.run_for(MOMENT);
+        w.restart(COORDINATOR);
+        w.run_for(questions());
+        let text = "A can reach the coordinator, so it should ask, however often B asks A";
+        w.expect(is_free(w, A), text);
     });
 }

@@ -1,7 +1,7 @@
 //! Stage 4: which statement waits for which, and how long a lock lasts.
 
 use crate::support::*;
-use dist_commit::{Account, Action, Cast, CastConfig, LOG_FILE, Vote, audit};
+use dist_commit::{Account, Action, Cast, CastConfig, LOG_FILE, Reply, Vote, audit};
 use sim::{Scenario, Test, ms};
 
 /// An audit locks every account at its own bank, in whatever order the accounts are named.
@@ -128,5 +128,24 @@ pub fn only_a_known_reader_votes_read_only(t: &mut Test) {
         does(w, tx(5), 1, &[add(A, -10)]);
         restarts(w, A);
         votes(w, A, tx(5), Vote::No);
+    });
+}
+
+/// `bank-server` turns read-only votes off, because PostgreSQL prepares a reader like any other
+/// transaction.
+pub fn a_reader_can_be_prepared(t: &mut Test) {
+    let scene = locking().configured(|_, cfg| {
+        if let CastConfig::Participant(cfg) = cfg {
+            cfg.read_only_votes = false;
+        }
+    });
+    t.script(&scene, (), |w| {
+        does(w, tx(1), 1, &[on(A, 0, Action::Share)]);
+        let vote = ask(w, A, tx(1), prepare());
+        w.expect_eq(
+            vote,
+            Some(Reply::Vote(Vote::Yes)),
+            "`read_only_votes` is off. A reader's vote",
+        );
     });
 }

@@ -2,11 +2,8 @@
 //! deadlocks among several transactions.
 
 use crate::support::*;
-use dist_commit::{
-    Action, Cast, Decision, Gid, Job, Participant, Refused, Reply, Request, Timer, Vote,
-};
-use node::driver::{self, Files, Input, Moment, Output, TimerChange};
-use node::{LocalTime, OpId};
+use dist_commit::{Action, Cast, Decision, Gid, Job, Msg, Refused, Reply, Request, Vote};
+use node::OpId;
 use sim::{Script, Test, ms};
 
 /// Returns a job for account `n` of bank A in a [`wide`] scenario.
@@ -132,53 +129,93 @@ pub fn a_late_timer_ends_nothing(t: &mut Test) {
     });
 }
 
-/// Checks that the timer runs from when the work first blocked, whatever happens in between, and
-/// restarts each time it fires.
-pub fn the_timer_keeps_its_time(t: &mut Test) {
-    let cfg = bank_config(4, A);
-    let mut files = Files::default();
-    let patience = cfg.lock_patience.as_millis() as u64;
-    let mut bank: Participant = driver::boot(moment(A), &cfg, &mut files, &mut Output::default());
-
-    let request = |n, request| Input::Op(OpId::inner(u64::from(n)), (tx(n), request));
-    let both = [add(A, 1), on(A, 1, Action::Add(1))];
-    let commit = || Request::Finish(Decision::Commit);
-    let fires = || Input::Timer(Timer::LockWait(tx(1)));
-    // (time in ms, input, when the timer should have last started, description)
-    let steps = [
-        (0, request(2, work(1, &both[..1])), None, "no work is waiting"),
-        (0, request(3, work(1, &both[1..])), None, "no work is waiting"),
-        (10, request(1, work(1, &both)), Some(10), "the work starts to wait"),
-        (20, request(4, work(1, &[on(A, 0, Action::Read)])), Some(10), "another transaction reads"),
-        (30, request(2, commit()), Some(10), "the work continues, and waits for its second lock"),
-        (10 + patience, fires(), Some(10 + patience), "the oldest transaction doesn't give up"),
-        (20 + patience, request(4, commit()), Some(10 + patience), "another transaction ends"),
-    ];
-
-    let mut due = None;
-    for (millis, input, since, what) in steps {
-        let step_time = Moment { now: LocalTime::from_micros(millis * 1_000), ..moment(A) };
-        due = due.filter(|_| input != fires());
-        let mut out = Output::default();
-        driver::step(&mut bank, step_time, &cfg, &mut files, input, &mut out);
-        for change in out.timers {
-            match change {
-                TimerChange::Set(Timer::LockWait(gid), after) if gid == tx(1) => {
-                    due = Some(millis + after.as_millis() as u64);
-                }
-                TimerChange::Cancel(Timer::LockWait(gid)) if gid == tx(1) => due = None,
-                _ => {}
-            }
+/// Checks that work waits for `lock_patience` before it gives up, and that other requests don't
+/// postpone that.
+pub fn a_busy_bank_breaks_a_deadlock(t: &mut Test) {
+    let patience = bank_config(4, A).lock_patience;
+    t.script(&wide(locking()), (), |w| {
+        for n in [1, 2] {
+            does(w, tx(n), 1, &[on_account(n, Action::Add(1))]);
         }
+        waits(w, tx(1), 2, &[on_account(2, Action::Add(1))]);
+        let younger = waits(w, tx(2), 2, &[on_account(1, Action::Add(1))]);
+        w.run_for(patience - ms(10));
+        let text = "the work hasn't waited for `lock_patience` yet. Its reply";
+        w.expect_eq(heard(w, younger), None, text);
 
-        t.check_eq(
-            due,
-            since.map(|since| since + patience),
-            format!(
-                "at {millis} ms, {what}. When the oldest transaction's `LockWait` is due, in ms"
-            ),
-        );
+        for n in 3..33 {
+            does(w, tx(n), 1, &[on_account(0, Action::Add(1))]);
+            commits(w, A, tx(n));
+        }
+        let text = "two transactions have been deadlocked for four times `lock_patience`, while \
+                    others kept the bank busy. The younger one's reply";
+        w.expect_eq(heard(w, younger), Some(Reply::Refused(Refused::Deadlock)), text);
+    });
+}
+
+/// Checks work that rightly keeps waiting for a younger transaction, and then runs into an older one.
+pub fn a_deadlock_can_form_during_a_wait(t: &mut Test) {
+    t.script(&wide(locking()), (), |w| {
+        let change = |n| on_account(n, Action::Add(1));
+        for n in 1..=3 {
+            does(w, tx(n), 1, &[change(n)]);
+        }
+        let cycle = [
+            (tx(2), waits(w, tx(2), 2, &[change(3), change(1)])),
+            (tx(1), waits(w, tx(1), 2, &[change(2)])),
+        ];
+        w.run_for(ms(350));
+        commits(w, A, tx(3));
+        one_gives_up(w, &cycle, "(one of them first waited a long time for a third)");
+    });
+}
+
+/// Checks that work that's still waiting doesn't run twice, and gets neither a yes nor a commit.
+pub fn half_done_work_is_not_committed(t: &mut Test) {
+    let jobs = [add(A, -10), on(A, 1, Action::Add(10))];
+    for request in [prepare(), Request::Finish(Decision::Commit), work(1, &jobs)] {
+        t.script(&locking(), (), |w| {
+            does(w, tx(2), 1, &[on(A, 1, Action::Add(1))]);
+            waits(w, tx(1), 1, &jobs);
+            ask(w, A, tx(1), request.clone());
+            let when = format!("a transfer had done half of its work when {request:?} arrived");
+            let is_yes = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Vote(Vote::Yes)));
+            w.expect_eq(w.count_sent(A, CLIENT, is_yes), 0, format!("{when}. Yes votes"));
+
+            commits(w, A, tx(2));
+            if matches!(request, Request::Work { .. }) {
+                commits(w, A, tx(1));
+                holds(w, A, [90, 111], &when);
+            } else {
+                holds(w, A, [100, 101], &when);
+            }
+        });
     }
+}
+
+/// Checks that waiting work doesn't keep its locks once its coordinator or its client is gone.
+pub fn abandoned_work_frees_its_locks(t: &mut Test) {
+    let jobs = [on(A, 1, Action::Add(1)), add(A, -1)];
+    t.script(&coordinated(4, &[A]), Promise::default(), |w| {
+        does(w, tx(2), 1, &[add(A, -10)]);
+        votes(w, A, tx(2), Vote::Yes);
+        waits(w, tx(1), 1, &jobs);
+        w.run_for(ms(1_000));
+        let bank = see_bank(w, A);
+        let is_left = bank.branches.iter().any(|branch| branch.gid == tx(1));
+        let text = "the bank should give up on waiting work after `silence` too";
+        w.expect(!is_left && bank.waiting.is_empty(), text);
+    });
+
+    let mut served = Served::boot(bank_config(4, A));
+    served.op(1, tx(1), work(1, &[add(A, -10)]));
+    served.op(2, tx(2), work(1, &jobs));
+    served.op(3, tx(3), work(1, &jobs[..1]));
+    let replies = served.cancel(2);
+    let goes_on = replies.iter().any(|reply| matches!(reply, (3, Reply::Rows { .. })));
+    let text = "a client canceled work that was waiting, so `on_cancel` should abort its \
+                transaction, and the work that was waiting for that one should get its rows";
+    t.check(goes_on, format!("{text}. The replies were {replies:?}"));
 }
 
 /// Expects at least one of the deadlocked transactions in `cycle` to give up and release its locks,

@@ -4,9 +4,8 @@
 //!
 //! We assume that a duplicate never arrives after its receiver has restarted. A bank doesn't log
 //! work that it hasn't voted on, so a duplicate `Work` request would start a fresh branch, and an
-//! audit could commit although it lost a lock in the crash. The provided `admits_work` syncs a note
-//! that keeps a transaction from committing half of its changes in this way. The same note would
-//! protect an audit, but then every read would cost a forced write.
+//! audit could commit although it lost a lock in the crash. A bank could rule that out by syncing a
+//! note about each transaction that starts, but then every read would cost a forced write.
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 
@@ -14,6 +13,7 @@ mod banks;
 mod databases;
 mod labels;
 mod runs;
+mod served;
 mod steps;
 
 pub use super::super::invariants::*;
@@ -21,6 +21,7 @@ pub use banks::*;
 pub use databases::*;
 pub use labels::show;
 pub use runs::*;
+pub use served::*;
 pub use steps::*;
 
 use dist_commit::{

@@ -111,10 +111,17 @@ pub fn restarts(w: &mut Script<Cast>, node: Addr) {
     w.restart(node);
 }
 
-/// Returns a bank's view.
+/// Returns a bank's view, with its accounts and branches sorted.
 pub fn see_bank(w: &Script<impl Node<View = View>>, bank: Addr) -> ParticipantView {
     match w.view(bank) {
-        Some(View::Participant(bank)) => bank,
+        Some(View::Participant(mut bank)) => {
+            bank.accounts.sort();
+            bank.branches.sort_by_key(|branch| branch.gid);
+            for branch in &mut bank.branches {
+                branch.writes.sort();
+            }
+            bank
+        }
         _ => not_there(w, bank, "bank"),
     }
 }

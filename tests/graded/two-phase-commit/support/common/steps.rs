@@ -17,10 +17,17 @@ pub const MOMENT: Duration = ms(50);
 /// [`super::restarts`] crashes the node after its last one.
 pub const EFFECTS: usize = 8;
 
-/// Returns the coordinator's view.
+/// Returns the coordinator's view, with its commits sorted.
 pub fn see_coordinator(w: &Script<Cast>) -> CoordinatorView {
     match w.view(COORDINATOR) {
-        Some(View::Coordinator(view)) => view,
+        Some(View::Coordinator(mut view)) => {
+            view.committed.sort_by_key(|commit| commit.gid);
+            for commit in &mut view.committed {
+                commit.unacknowledged.sort();
+            }
+            view.past.sort();
+            view
+        }
         _ => not_there(w, COORDINATOR, "coordinator"),
     }
 }
@@ -79,7 +86,9 @@ pub fn starts(w: &mut Script<Cast>, op: Op) -> (OpId, Gid) {
     let id = w.op(COORDINATOR, op);
     let undecided = see_coordinator(w).undecided;
     let newest = undecided.iter().map(|transaction| transaction.gid).max();
-    (id, newest.expect("the coordinator's view should show the transaction that it just started"))
+    let text = "the coordinator's view should show the transaction that it just started";
+    w.expect(newest.is_some(), text);
+    (id, newest.expect("the check above ends the script"))
 }
 
 /// Runs a transaction until `banks` have voted yes. Their votes are still in flight.

@@ -1,0 +1,42 @@
+//! Runs a bank the way `bank-server` does, with operations instead of messages.
+
+use super::{A, moment};
+use dist_commit::{Gid, Msg, Participant, ParticipantConfig, Reply, Request, Timer};
+use node::OpId;
+use node::driver::{self, Effect, Files, Input, Output};
+
+/// Bank A outside the simulator. Its timers never fire.
+pub struct Served {
+    pub bank: Participant,
+    cfg: ParticipantConfig,
+    files: Files,
+}
+
+impl Served {
+    pub fn boot(cfg: ParticipantConfig) -> Served {
+        let mut files = Files::default();
+        let bank = driver::boot(moment(A), &cfg, &mut files, &mut Output::default());
+        Served { bank, cfg, files }
+    }
+
+    /// Starts the operation with this `number`. Returns the replies that this causes, each with its
+    /// operation's number.
+    pub fn op(&mut self, number: u64, gid: Gid, request: Request) -> Vec<(u64, Reply)> {
+        self.step(Input::Op(OpId::inner(number), (gid, request)))
+    }
+
+    /// Cancels the operation with this `number`, and returns the replies that this causes.
+    pub fn cancel(&mut self, number: u64) -> Vec<(u64, Reply)> {
+        self.step(Input::Cancel(OpId::inner(number)))
+    }
+
+    fn step(&mut self, input: Input<Msg, Timer, (Gid, Request)>) -> Vec<(u64, Reply)> {
+        let mut out = Output::default();
+        driver::step(&mut self.bank, moment(A), &self.cfg, &mut self.files, input, &mut out);
+        let reply = |effect| match effect {
+            Effect::Ret { id, ret, .. } => Some((OpId::number(id), ret)),
+            _ => None,
+        };
+        out.effects.into_iter().filter_map(reply).collect()
+    }
+}
