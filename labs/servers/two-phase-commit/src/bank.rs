@@ -29,6 +29,7 @@
 
 mod connection;
 mod evaluate;
+mod format;
 mod net;
 mod node;
 mod plan;
@@ -41,6 +42,7 @@ mod sql;
 mod transaction;
 mod value;
 
+pub use self::format::claim_directory;
 pub use self::net::{BankConfig, Server, run, serve};
 pub use self::node::Bank;
 

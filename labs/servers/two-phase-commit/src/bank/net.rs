@@ -5,7 +5,8 @@
 //! message, the number of sessions, and how long a client may stall.
 
 use super::connection::Connection;
-use super::node::{Bank, FILES};
+use super::format::claim_directory;
+use super::node::{Bank, EPOCH_FILE, FILES};
 use dist_commit::{Account, ParticipantConfig};
 use node::Addr;
 use node::shell::{Shell, ShellConfig, ShellError, serve_clients};
@@ -164,6 +165,9 @@ pub struct Server {
 impl Server {
     /// Boots the node, from its data directory if it has one.
     pub fn start(config: BankConfig) -> Result<Server, ShellError> {
+        if let Some(dir) = &config.data {
+            claim_directory(dir, EPOCH_FILE)?;
+        }
         let mut shell = ShellConfig::new(Addr(0));
         shell.data = config.data.clone();
         let shared = Shared {

@@ -5,15 +5,20 @@
 //! `PREPARE TRANSACTION 'name'` to them.
 
 use dist_commit::{
-    Account, Action, Caller, Decision, Gid, LOG_FILE, Msg, Participant, ParticipantConfig, Reply,
-    Request, Row, Statement, Timer, Vote,
+    Account, Action, Decision, Gid, LOG_FILE, Msg, Participant, ParticipantConfig, Reply, Request,
+    Row, Statement, Timer, Vote,
 };
-use node::{Addr, Ctx, LocalTime, Node, OpId, Role, load, save};
+use node::{
+    Addr, Ctx, LocalTime, Node, OpId, Role, append_record, load, read_records, record, save,
+};
 use std::collections::BTreeMap;
 
 const PARTICIPANT_DIR: &str = "participant/";
 /// The file that counts how many times the bank has started.
-const EPOCH_FILE: &str = "epoch";
+pub(super) const EPOCH_FILE: &str = "epoch";
+/// The log of the prepared transactions that were rolled back without a trace in the participant's
+/// log. It's only created for a participant that doesn't log its aborts.
+const ROLLBACK_FILE: &str = "rollbacks";
 /// The files that a bank of any release keeps in its data directory.
 pub(super) const FILES: &[&str] = &[
     EPOCH_FILE,
@@ -148,7 +153,7 @@ impl Bank {
         request: Request,
     ) -> Option<Reply> {
         let results = cx.scope(&PARTICIPANT, |cx| {
-            self.participant.serve(cx, Caller::Client(id), gid, request);
+            self.participant.on_op(cx, id, (gid, request));
         });
 
         let mut reply = None;
@@ -211,16 +216,50 @@ impl Bank {
             return cx.ret(id, Answer::NoSuchName);
         };
 
+        let log = format!("{PARTICIPANT_DIR}{LOG_FILE}");
+        let log_len = cx.disk().len(&log);
         let reply = self.call_participant(cx, id, gid, Request::Finish(decision));
         if decision == Decision::Abort {
             // The lab's participant lets a crash undo an abort, because a coordinator would repeat
             // the decision. A database's users expect a rollback to be final.
-            cx.disk().sync(&format!("{PARTICIPANT_DIR}{LOG_FILE}"));
+            if cx.disk().len(&log) == log_len {
+                append_record(&mut cx.disk(), ROLLBACK_FILE, &gid);
+                cx.disk().sync(ROLLBACK_FILE);
+            } else {
+                cx.disk().sync(&log);
+            }
         }
         if let Some(reply) = reply {
             cx.ret(id, Answer::Participant(reply));
         }
     }
+}
+
+/// Aborts the transactions in [`ROLLBACK_FILE`] that the restart has brought back, and drops the
+/// others from the file.
+fn repeat_rollbacks(cx: &mut Ctx<'_, Bank>, participant: &mut Participant) {
+    if cx.disk().len(ROLLBACK_FILE).is_none() {
+        return;
+    }
+    let found = read_records::<_, Gid>(&cx.disk(), ROLLBACK_FILE);
+    assert!(
+        !found.damaged,
+        "broken disk: the record at byte {} of file {ROLLBACK_FILE:?} is damaged",
+        found.good_len
+    );
+
+    let mut still_needed = Vec::new();
+    for branch in participant.view(cx.now()).branches {
+        if found.records.contains(&branch.gid) {
+            let abort = (branch.gid, Request::Finish(Decision::Abort));
+            let _ = cx.scope(&PARTICIPANT, |cx| {
+                participant.on_op(cx, OpId::inner(0), abort)
+            });
+            still_needed.extend(record(&branch.gid));
+        }
+    }
+    cx.disk().replace(ROLLBACK_FILE, still_needed);
+    cx.disk().sync(ROLLBACK_FILE);
 }
 
 /// Increments the stored epoch, syncs it, and returns it.
@@ -242,7 +281,8 @@ impl Node for Bank {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let epoch = next_epoch(cx);
-        let participant = cx.scope_boot(&PARTICIPANT);
+        let mut participant = cx.scope_boot(&PARTICIPANT);
+        repeat_rollbacks(cx, &mut participant);
 
         let branches = participant.view(cx.now()).branches.into_iter();
         let prepared = branches.filter(|branch| branch.prepared).map(|branch| {
@@ -315,4 +355,54 @@ impl Node for Bank {
 pub fn open_rows(rows: Vec<Row>) -> impl Iterator<Item = (Account, i64)> {
     rows.into_iter()
         .filter_map(|row| Some((row.account, row.balance?)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use node::WallTime;
+    use node::driver::{self, Files, Input, Moment, Output};
+
+    #[test]
+    fn a_rollback_is_final_even_if_the_participant_does_not_log_it() {
+        let at = Moment {
+            me: Addr(0),
+            now: LocalTime::from_micros(0),
+            wall: WallTime::from_unix_micros(0),
+        };
+        // With this limit, the participant's log is empty before and after each request.
+        let config = ParticipantConfig {
+            log_limit: 0,
+            ..ParticipantConfig::of_stage(1, &[])
+        };
+        let boot = |files: &mut Files| -> Bank {
+            driver::boot(at, &config, files, &mut Output::default())
+        };
+        let ask = |bank: &mut Bank, files: &mut Files, ask| {
+            let input = Input::Op(OpId::external(1), ask);
+            driver::step(bank, at, &config, files, input, &mut Output::default());
+        };
+        let gid = Gid {
+            epoch: 1,
+            seq: 1,
+            coordinator: Addr(0),
+        };
+
+        let mut files = Files::default();
+        let mut bank = boot(&mut files);
+        ask(
+            &mut bank,
+            &mut files,
+            Ask::Prepare(gid, Prepared::default()),
+        );
+        assert_eq!(bank.prepared.len(), 1);
+        let before_rollback = files.clone();
+        let rollback = Ask::FinishPrepared(String::new(), Decision::Abort);
+        ask(&mut bank, &mut files, rollback);
+
+        for _ in 0..2 {
+            files.0.extend(before_rollback.0.clone());
+            assert!(boot(&mut files).prepared.is_empty());
+        }
+    }
 }

@@ -13,7 +13,8 @@
 //! A coordinator that lost its decisions could roll back half of a committed transaction. Empty
 //! marker files let us tell a lost file from one that was never created.
 
-use dist_commit::{DECISION_FILE, EPOCH_FILE};
+use crate::bank::claim_directory;
+use dist_commit::{DECISION_FILE, EPOCH_FILE, ROUTE};
 use node::Addr;
 use node::shell::{FolderLock, ShellError, create_directory, sync_path};
 use std::fs::{self, File};
@@ -54,6 +55,7 @@ impl Identity {
             |err: io::Error| ShellError::Open(dir.join(IDENTITY_FILE), err.to_string());
         create_directory(dir)?;
         let lock = FolderLock::take(dir)?;
+        claim_directory(dir, IDENTITY_FILE)?;
 
         if let Some(missing) = find_missing_file(dir) {
             let message = "it is missing, and without it a committed transaction may be rolled \
@@ -139,10 +141,11 @@ fn find_missing_file(dir: &Path) -> Option<PathBuf> {
         return Some(log.join(EPOCH_FILE));
     }
 
-    // A learner may have chosen another name for the epoch file, so any other file counts.
+    // A learner may have chosen another name for the epoch file, so any other file counts. On the
+    // whole route, the epoch may also be a record among the decisions.
     let mut files = fs::read_dir(&log).into_iter().flatten().flatten();
-    let has_epoch =
-        files.any(|file| file.file_name() != DECISION_FILE && file.file_name() != "lock~");
+    let has_epoch = (ROUTE == "whole" && has_decided)
+        || files.any(|file| file.file_name() != DECISION_FILE && file.file_name() != "lock~");
 
     if !identity.exists() {
         return has_decided.then_some(identity);

@@ -1,0 +1,60 @@
+//! Keeps the lab's two routes out of each other's data directories.
+//!
+//! They use the same file names, but each has its own format, and postcard can mistake one for the
+//! other. A directory of the whole route has an empty marker file. Any other is the guided route's.
+
+use dist_commit::ROUTE;
+use node::shell::{ShellError, create_directory, sync_path};
+use std::fs::File;
+use std::path::Path;
+
+const MARKER: &str = "whole-route";
+
+/// Checks that `dir` is new or belongs to the route that we were compiled with, and marks a new
+/// one. The directory is new if it doesn't have `first_file`, which the caller creates afterward.
+pub fn claim_directory(dir: &Path, first_file: &str) -> Result<(), ShellError> {
+    claim_for(ROUTE, dir, first_file)
+}
+
+fn claim_for(route: &str, dir: &Path, first_file: &str) -> Result<(), ShellError> {
+    let marker = dir.join(MARKER);
+    let owner = if marker.exists() {
+        "whole"
+    } else if dir.join(first_file).exists() || route == "guided" {
+        "guided"
+    } else {
+        create_directory(dir)?;
+        return File::create(&marker)
+            .and_then(|_| sync_path(dir))
+            .map_err(|err| ShellError::Open(marker, err.to_string()));
+    };
+
+    if owner == route {
+        return Ok(());
+    }
+    let reason = format!(
+        "it was written on the route `{owner}`, and this server was built on the route `{route}`, \
+         which stores its data differently. Switch back with `cargo lab route two-phase-commit \
+         {owner}`, or choose another directory with --data"
+    );
+    Err(ShellError::Open(dir.to_path_buf(), reason))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_directory_only_opens_on_the_route_that_wrote_it() {
+        for (route, other) in [("guided", "whole"), ("whole", "guided")] {
+            let dir = tempfile::tempdir().unwrap();
+            claim_for(route, dir.path(), "epoch").unwrap();
+            File::create(dir.path().join("epoch")).unwrap();
+
+            let err = claim_for(other, dir.path(), "epoch").unwrap_err();
+            let advice = format!("cargo lab route two-phase-commit {route}");
+            assert!(err.to_string().contains(&advice), "{err}");
+            claim_for(route, dir.path(), "epoch").unwrap();
+        }
+    }
+}
