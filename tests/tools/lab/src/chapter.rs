@@ -53,10 +53,13 @@ impl Chapter {
         let mut parts = self.0.split(FULL_ONLY);
         let mut text = parts.next().unwrap_or_default().to_string();
         text.extend(parts.filter_map(|part| Some(part.split_once("</span>")?.1)));
+        Chapter(text).without_checkpoints()
+    }
 
+    pub fn without_checkpoints(&self) -> Chapter {
         // A checkpoint is a block quote, so it lasts as long as the lines start with `>`.
         let mut is_checkpoint = false;
-        let lines = text.split_inclusive('\n').filter(|line| {
+        let lines = self.0.split_inclusive('\n').filter(|line| {
             is_checkpoint &= line.starts_with('>');
             is_checkpoint |= line.starts_with("> **Checkpoint**");
             !is_checkpoint

@@ -6,6 +6,7 @@ use crate::hunt::overview;
 use crate::{exercises, terminal};
 use lab::chapter::{Chapter, Task};
 use lab::error::Error;
+use lab::route::Route;
 use lab::skeleton::Sources;
 use lab::style::{self, Color, paint};
 use lab_core::console;
@@ -29,10 +30,11 @@ impl Window<'_> {
     fn chapter(&self) -> Chapter {
         let pages = standing::pages(self.lab, self.stage);
         let chapter = Chapter::read(&self.workbook.root, &pages);
-        if self.workbook.steps.is_empty() {
-            chapter
-        } else {
-            chapter.short()
+        match self.stage.route {
+            // A shared task's checkpoint counts the tests that pass on the guided route.
+            Route::Whole => chapter.without_checkpoints(),
+            Route::Guided if self.workbook.steps.is_empty() => chapter,
+            Route::Guided => chapter.short(),
         }
     }
 
