@@ -253,9 +253,13 @@ fn the_window_follows_a_switch_and_shows_the_open_tasks_failure() {
         screen.contains("a_sum_of_nothing_is_zero") && !screen.contains("two_and_two"),
         "{screen}"
     );
+    assert!(
+        screen.contains("1 failed") && screen.contains("2 to do"),
+        "{screen}"
+    );
 
     copy.edit(WHOLE, " + 7", "");
-    seat.wait_for("Task 1.b");
+    seat.wait_for("Next up is task 1.b");
 }
 
 #[test]

@@ -110,9 +110,8 @@ fn show_position(root: &Path, position: Option<Position>, address: Option<&str>)
             position.lab, position.stage
         );
         // A new learner can start on the first task during the build.
-        let chapter = Chapter::read(root, &[position.chapter()]);
         if is_new_learner(root)
-            && let Some(task) = chapter.task("1.1").or_else(|| chapter.task("1.a"))
+            && let Some(task) = Chapter::read(root, &[position.chapter()]).task("1.1")
         {
             text += &format!("{}\n", task.render_within(ASSUMED_COLUMNS, TASK_ROWS));
         }

@@ -305,7 +305,7 @@ impl<'w> Window<'w> {
         // A hunt runs several stages, and shows the last one that ran.
         self.stage = self.lab.stage(result.stage).unwrap_or(self.stage);
         self.catches.record(&self.lab.name, &result);
-        let outcome = Outcome { result, built };
+        let outcome = Outcome::new(self.stage, result, built);
         self.has_failure = outcome.failure().is_some();
         self.are_tasks_written = outcome.are_tasks_written();
         let has_failed_run = outcome.failure().is_some_and(|test| test.replay.is_some());

@@ -100,11 +100,7 @@ pub const MAX_EVENTS: usize = 15_000;
 /// expected to fail.
 pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
     let tests = results.iter().flat_map(|stage| {
-        let open_task = stage
-            .all()
-            .filter(|test| test.verdict != Verdict::Passed)
-            .map(|test| test.task_index)
-            .min();
+        let open_task = open_task(stage);
         stage
             .all()
             .filter(move |test| Some(test.task_index) == open_task)
@@ -123,6 +119,15 @@ pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
                 complexity(test),
             )
         })
+}
+
+/// Returns the lowest [`TestResult::task_index`] among the tests that didn't pass.
+pub fn open_task(result: &StageResult) -> Option<usize> {
+    result
+        .all()
+        .filter(|test| test.verdict != Verdict::Passed)
+        .map(|test| test.task_index)
+        .min()
 }
 
 /// A sort key that puts simpler failures first, by comparing these fields in order. A scripted test

@@ -15,6 +15,7 @@ use lab_core::source::learner_sources;
 use lab_core::workbook::manifest::{Lab, Stage, Test};
 use lab_core::workbook::points::Points;
 use lab_core::workbook::progress::Progress;
+use lab_core::workbook::verdict::TestResult;
 use lab_core::workbook::{bugs, standing};
 
 /// A task's prose is hard to read in longer lines.
@@ -77,6 +78,17 @@ impl Window<'_> {
         }
     }
 
+    /// On the whole route, returns a line that says which task a `failure` belongs to. Without it, a
+    /// task that the learner hasn't begun looks like a bug in the one that they just finished.
+    pub(super) fn task_of_failure(&self, failure: &TestResult) -> String {
+        match self.stage.tasks.get(failure.task_index) {
+            Some(task) if self.stage.route == Route::Whole => {
+                format!("  Next up is task {task}, which has to make this test pass:\n")
+            }
+            _ => String::new(),
+        }
+    }
+
     /// Returns true at the first stage of the first lab.
     pub(super) fn is_first_stage(&self) -> bool {
         let first = self.workbook.labs.first();
@@ -84,9 +96,10 @@ impl Window<'_> {
     }
 
     /// Returns true if a newcomer may start at this stage. Their book may not be built yet, so we
-    /// show tasks in full.
+    /// show tasks in full. Those of the whole route wouldn't fit.
     pub(super) fn is_entry_stage(&self) -> bool {
-        self.is_first_stage() || (self.lab.name == standing::SHOP && self.stage.number() == 1)
+        let is_shop = self.lab.name == standing::SHOP && self.stage.number() == 1;
+        (self.is_first_stage() || is_shop) && self.stage.route == Route::Guided
     }
 
     /// Prints the open task, unless it's already on the screen. Usually the heading is enough. We

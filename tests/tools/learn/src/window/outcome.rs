@@ -16,6 +16,7 @@ use lab_core::console;
 use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::regressions;
+use lab_core::workbook::manifest::Stage;
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use std::slice;
@@ -30,6 +31,24 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
+    /// On the whole route, a task has no `todo!` to stop at, so its tests fail until it's written.
+    /// We show them as to-dos until the learner gets there.
+    pub(super) fn new(stage: &Stage, mut result: StageResult, built: Built) -> Outcome {
+        let open_task = regressions::open_task(&result);
+        for test in &mut result.tests {
+            let has_failed = matches!(test.verdict, Verdict::Failed | Verdict::Panicked);
+            if has_failed && !test.untried && Some(test.task_index) > open_task {
+                let task = format!("task {}", stage.tasks[test.task_index]);
+                *test = TestResult {
+                    title: test.title.clone(),
+                    task_index: test.task_index,
+                    ..TestResult::blank(&test.name, &test.invariant, test.max, Verdict::Todo, task)
+                };
+            }
+        }
+        Outcome { result, built }
+    }
+
     /// Returns the failure that the window explains and replays.
     pub(super) fn failure(&self) -> Option<&TestResult> {
         regressions::best_failure(slice::from_ref(&self.result)).map(|(_, test)| test)
@@ -116,6 +135,7 @@ impl Window<'_> {
         } else {
             match outcome.failure() {
                 Some(test) => {
+                    layout.add_prose(Part::Top, &self.task_of_failure(test));
                     add_failure(layout, self.lab, self.stage, test);
                     layout.add_prose(Part::Hints, &self.why_obvious_fails(test)?);
                     layout.add_prose(Part::Diagram, &self.diagram_offer());
