@@ -103,9 +103,11 @@ pub enum Op {
     /// `patience`.
     Begin,
     /// To a coordinator: commit a transaction that [`Op::Begin`] started, and that did work at
-    /// these participants. Returns the same results as [`Op::Run`].
+    /// these participants. Returns the same results as [`Op::Run`], or [`Ret::Outcome`] if the
+    /// transaction is no longer open.
     Commit(Gid, BTreeSet<Addr>),
-    /// To a coordinator: abort a transaction that [`Op::Begin`] started. Returns [`Ret::Aborted`].
+    /// To a coordinator: abort a transaction that [`Op::Begin`] started. Returns [`Ret::Aborted`],
+    /// or [`Ret::Outcome`] if it's already decided.
     Abort(Gid),
     /// To a coordinator: how did this transaction end? Returns [`Ret::Outcome`].
     Outcome(Gid),

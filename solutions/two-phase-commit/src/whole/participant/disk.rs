@@ -27,6 +27,9 @@ pub(super) enum Record {
         started: Recent,
         committed: Recent,
     },
+    /// Follows each checkpoint. As the last record, a damaged checkpoint could pass for a torn one,
+    /// and we'd start over with the initial balances.
+    Seal,
 }
 
 impl Participant {
@@ -91,6 +94,7 @@ impl Participant {
                 self.started = started;
                 self.committed = committed;
             }
+            Record::Seal => {}
         }
     }
 
@@ -105,7 +109,8 @@ impl Participant {
             committed: self.committed.clone(),
         };
 
-        cx.disk().replace(LOG_FILE, record(&checkpoint));
+        let log = [record(&checkpoint), record(&Record::Seal)].concat();
+        cx.disk().replace(LOG_FILE, log);
         cx.disk().sync(LOG_FILE);
         self.checkpoint_len = log_len(cx);
     }

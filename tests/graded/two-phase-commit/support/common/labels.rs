@@ -160,6 +160,8 @@ fn timer(timer: &Timer) -> String {
         Timer::LockWait(gid) => format!("still waits for a lock · {}", short(gid)),
         Timer::Sweep => "look for prepared transactions".into(),
         Timer::Idle(gid) => format!("the connection was idle for too long · {}", short(gid)),
+        #[allow(unreachable_patterns, reason = "a learner may add timers")]
+        other => format!("{other:?}"),
     }
 }
 
