@@ -47,7 +47,8 @@ pub struct View {
     /// The members according to the latest membership entry, whether or not it's committed.
     #[serde(serialize_with = "text")]
     pub membership: Membership,
-    /// The index of that entry; 0 for the cluster's initial members.
+    /// The index of that entry; 0 for the cluster's initial members. Once a snapshot has replaced the
+    /// entry, it can be the snapshot's index.
     pub membership_index: Index,
     /// When the leader's lease ends, on its own clock. Until then, it may answer reads without a
     /// round.
