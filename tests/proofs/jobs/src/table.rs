@@ -215,6 +215,7 @@ impl Job {
                 run: self.run.iter().map(fill).collect(),
                 subject: self.subject.iter().map(fill).collect(),
                 needs: self.needs.iter().map(fill).collect(),
+                scratch: self.scratch.iter().map(fill).collect(),
                 family: self.name.strip_suffix("-{}").map(String::from),
                 each: Vec::new(),
                 ..self.clone()
