@@ -90,8 +90,9 @@ impl Admission {
         let record = load(&cx.disk(), FILE).unwrap_or_else(|| {
             let mut record = Record::default();
             // A directory from release 0.7.1 or earlier has no record, so any member may have run.
-            if raft.view(cx.now()).current_term > Term(0) {
-                record.started = raft.membership().servers().chain([me]).collect();
+            let view = raft.view(cx.now());
+            if view.current_term > Term(0) {
+                record.started = view.membership.servers().chain([me]).collect();
             }
             record.save(cx);
             record

@@ -10,6 +10,7 @@ use dist_raft::Msg;
 
 /// The directory for Raft's files, relative to the node's data directory.
 pub const DIR: &str = "raft/";
+// Only `log-server` may use these three, because it always runs our guided Raft.
 /// The file with the current term and vote.
 pub const VOTE: &str = "raft/vote";
 /// The file with the log entries after the snapshot.

@@ -1,6 +1,7 @@
 //! The configuration of a member's node. `net.rs` builds it from the server's options.
 
 use super::api::Member;
+use super::stage::Stage;
 use std::time::Duration;
 
 /// The version of etcd that we report. Clients check it.
@@ -11,6 +12,8 @@ pub const VERSION: &str = "3.4.0";
 pub struct EtcdConfig {
     /// The configuration of its Raft.
     pub raft: dist_raft::Config,
+    /// The last stage of the lab that its Raft has finished.
+    pub stage: Stage,
     /// The name and the addresses of this member, as the others see them.
     pub me: Member,
     /// The initial members, from `--peers`.

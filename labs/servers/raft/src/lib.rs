@@ -20,6 +20,8 @@
 //! | `member.rs` | the deterministic node that wraps Raft |
 //! | `store.rs` | the replicated state machine |
 //! | `bolt.rs`, `restore.rs` | the format of backups, and starting a cluster from one |
+//! | `format.rs` | writing and recognizing Raft's files, whatever their format is |
+//! | `stage.rs` | which stages of the lab the server may use |
 //! | `api.rs`, `request.rs`, `command.rs`, `message.rs` | the types that those modules share |
 //! | `error.rs`, `config.rs`, `convert.rs` | errors, limits, and protobuf conversions |
 //! | `size.rs` | size estimates for the limits on queues |
@@ -27,7 +29,7 @@
 //!
 //! `main.rs` declares the same modules, and three packages compile it. This one and the solution's
 //! use the reference solution, while the lab's uses the learner's code. These modules can therefore
-//! only use the public interface of `dist_raft`.
+//! only use the items that `dist_raft` exports on both routes, and only call `Raft` as a `Node`.
 
 #[cfg(feature = "server")]
 pub mod api;
@@ -44,6 +46,8 @@ pub mod convert;
 #[cfg(feature = "server")]
 pub mod error;
 #[cfg(feature = "server")]
+pub mod format;
+#[cfg(feature = "server")]
 pub mod member;
 #[cfg(feature = "server")]
 pub mod message;
@@ -58,5 +62,7 @@ pub mod restore;
 pub mod services;
 #[cfg(feature = "server")]
 mod size;
+#[cfg(feature = "server")]
+pub mod stage;
 #[cfg(feature = "server")]
 pub mod store;

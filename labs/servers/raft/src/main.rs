@@ -11,6 +11,7 @@ mod command;
 mod config;
 mod convert;
 mod error;
+mod format;
 mod member;
 mod message;
 mod net;
@@ -19,11 +20,13 @@ mod request;
 mod restore;
 mod services;
 mod size;
+mod stage;
 mod store;
 
 use net::{NetConfig, run};
 use node::shell::{BadOptions, Options, Stop, listen, program};
 use restore::restore;
+use stage::Stage;
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::path::PathBuf;
@@ -233,7 +236,24 @@ fn default_client_url(client_address: &str, peer_address: &str) -> String {
     format!("http://{host}:{port}")
 }
 
+/// Fails if an option needs a stage of the lab that this server was built without.
+fn check_stage(arguments: &Arguments) -> Result<(), String> {
+    let config = &arguments.config;
+    let options = [
+        ("--restore", arguments.restore.is_some(), Stage::Snapshots),
+        ("--join", config.join, Stage::Membership),
+        ("--lease-reads", config.lease_reads, Stage::Membership),
+    ];
+    for (option, is_given, needed) in options {
+        if is_given && let Err(reason) = config.stage.require(needed) {
+            return Err(format!("{option}: {reason}"));
+        }
+    }
+    Ok(())
+}
+
 async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
+    check_stage(&arguments)?;
     let Arguments {
         mut config,
         listen: client_address,

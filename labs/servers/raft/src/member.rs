@@ -29,6 +29,10 @@
 mod asks;
 mod founding;
 mod gathered;
+#[allow(
+    dead_code,
+    reason = "only `log-server` knows the names of Raft's files"
+)]
 #[path = "../../inner_raft.rs"]
 pub(super) mod inner_raft;
 mod lessor;
@@ -41,19 +45,22 @@ mod writes;
 
 use super::api::MemberId;
 use super::config::EtcdConfig;
+use super::format::{self, Sample};
 use super::message::{Msg, Timer};
 use super::request::{Header, Op, Ret};
+use super::stage::Stage;
 use super::store::Store;
 use asks::Queries;
-use dist_raft::{Index, Raft, Term, View};
+use dist_raft::{Index, Membership, Raft, Term, View};
 use inner_raft::admission::{self, Admission};
 use lessor::Lessor;
 use members::ClusterWatch;
-use node::shell::ClusterNumber;
+use node::shell::{ClusterNumber, Shell, ShellConfig, ShellError};
 use node::{Addr, Ctx, LocalTime, Node, OpId, Role, load, save};
 use serde::Serialize;
 use serve::{Purpose, Requester};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 use turn::Turn;
 use watchers::Watchers;
@@ -65,15 +72,6 @@ const TICK: Duration = Duration::from_millis(250);
 pub(super) const BOOT_FILE: &str = "boot";
 /// The file that stores the voters from this member's first start.
 pub(super) const VOTERS_FILE: &str = "voters";
-/// The files that a member of any release keeps in its data directory.
-pub(super) const FILES: &[&str] = &[
-    BOOT_FILE,
-    VOTERS_FILE,
-    inner_raft::VOTE,
-    inner_raft::LOG,
-    inner_raft::SNAPSHOT,
-    admission::FILE,
-];
 
 const RAFT: Role<EtcdNode, Raft> = Role {
     dir: inner_raft::DIR,
@@ -86,6 +84,10 @@ const RAFT: Role<EtcdNode, Raft> = Role {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct EtcdNode {
     raft: Raft,
+    /// A copy of the latest membership in Raft's log. A view of Raft would copy the whole log.
+    pub(super) membership: Membership,
+    /// The index of that membership's entry.
+    membership_index: Index,
     pub(super) admission: Admission,
     store: Store,
     /// What this member knows about its cluster's number.
@@ -141,6 +143,8 @@ impl Node for EtcdNode {
     type View = EtcdView;
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
+        Sample::new(cx.cfg().stage).save(cx);
+
         let last_boot = load::<Self, u64>(&cx.disk(), BOOT_FILE).unwrap_or(0);
         // The clock covers a data directory that was restored from a copy. If the member reused a
         // boot number, the others would mistake its new commands for old ones.
@@ -153,6 +157,8 @@ impl Node for EtcdNode {
         let mut node = EtcdNode {
             admission: Admission::boot(cx, &raft, configured_members(cx.cfg())),
             raft,
+            membership: Membership::default(),
+            membership_index: Index(0),
             store: Store::new(),
             number: ClusterNumber::Unknown,
             boot,
@@ -173,6 +179,7 @@ impl Node for EtcdNode {
             published: false,
         };
         node.watchers.notified_revision = node.store.revision();
+        node.update_membership(cx);
         node.check_voters(cx);
         node.admission.tick(cx);
 
@@ -184,11 +191,20 @@ impl Node for EtcdNode {
     }
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
+        // A learner who finishes a stage may restart one member before the others.
+        if msg.stage() > cx.cfg().stage {
+            return;
+        }
+
         let mut turn = Turn::new(self, cx);
         match msg {
             Msg::Raft(msg) => {
                 if turn.node.admission.admit_message(turn.cx, from, &msg) {
+                    let may_change_membership = turn.node.may_change_membership(&msg);
                     turn.with_raft(|raft, cx| raft.on_message(cx, from, msg));
+                    if may_change_membership {
+                        turn.node.update_membership(turn.cx);
+                    }
                 }
             }
             Msg::Admission(msg) => {
@@ -291,7 +307,7 @@ impl EtcdNode {
         };
 
         let peers = configured_members(cfg);
-        let log_has_membership = self.raft.view(cx.now()).membership_index > Index(0);
+        let log_has_membership = self.membership_index > Index(0);
         // A member that joined an existing cluster started without any voters.
         assert!(
             log_has_membership || initial_voters.is_empty() || peers.is_subset(&initial_voters),
@@ -315,6 +331,27 @@ impl EtcdNode {
             term: self.term.0,
         }
     }
+}
+
+/// Boots a node on a member's data directory, unless this server's Raft can't read the files there.
+pub(super) fn boot_shell<N: Node>(
+    shell_config: ShellConfig,
+    node_config: N::Config,
+    stage: Stage,
+) -> Result<Shell<N>, ShellError> {
+    if let Some(data) = &shell_config.data {
+        format::check(data)?;
+    }
+
+    // The shell finds Raft's other files too, but it keeps a second copy of those in memory.
+    let raft_files: Vec<String> = Sample::new(stage)
+        .files
+        .keys()
+        .map(|name| format!("{}{name}", inner_raft::DIR))
+        .collect();
+    let mut files = vec![BOOT_FILE, VOTERS_FILE, admission::FILE, format::FILE];
+    files.extend(raft_files.iter().map(String::as_str));
+    Shell::boot_with_files(shell_config, Arc::new(node_config), [], &files)
 }
 
 /// Returns the members in `--peers`.

@@ -6,6 +6,7 @@ use super::command::Envelope;
 use super::error::EtcdError;
 use super::member::inner_raft::admission;
 use super::request::LeaseLife;
+use super::stage::Stage;
 use dist_raft::Raft;
 use node::Node;
 use serde::{Deserialize, Serialize};
@@ -38,6 +39,22 @@ pub enum Msg {
     },
     /// A message about whether a member has run before.
     Admission(admission::Msg),
+}
+
+impl Msg {
+    /// Returns the stage of the lab that the receiver's Raft needs for this message.
+    pub fn stage(&self) -> Stage {
+        use dist_raft::Msg::{InstallSnapshot, PreVote, PreVoted, SnapshotTaken, TimeoutNow};
+        match self {
+            Msg::Raft(InstallSnapshot(_) | SnapshotTaken(_)) => Stage::Snapshots,
+            Msg::Raft(PreVote(_) | PreVoted(_) | TimeoutNow { .. })
+            | Msg::Ask {
+                query: Query::Change(_) | Query::MoveLeader(_),
+                ..
+            } => Stage::Membership,
+            _ => Stage::Store,
+        }
+    }
 }
 
 impl From<admission::Msg> for Msg {

@@ -21,7 +21,7 @@ use super::api::{Member, MemberId};
 use super::bridge::{Bridge, bridge};
 use super::config::{EtcdConfig, Limits};
 use super::member::inner_raft::admission::explain_wait;
-use super::member::{EtcdNode, FILES, VOTERS_FILE};
+use super::member::{EtcdNode, VOTERS_FILE, boot_shell};
 use super::pb::etcdserverpb::{
     cluster_server::ClusterServer, kv_server::KvServer, lease_server::LeaseServer,
     maintenance_server::MaintenanceServer, watch_server::WatchServer,
@@ -29,13 +29,13 @@ use super::pb::etcdserverpb::{
 use super::pb::{v3electionpb::election_server::ElectionServer, v3lockpb::lock_server::LockServer};
 use super::request::{Cluster, Op, Request, Ret};
 use super::services::{MAX_REQUEST, Service, pages::Pages, refused::Refused};
+use super::stage::Stage;
 use door::Dispatcher;
 use node::Addr;
 use node::shell::{Asked, Shell, ShellConfig, ShellError};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -71,6 +71,8 @@ pub struct NetConfig {
     pub max_clients: usize,
     /// The node's limits.
     pub limits: Limits,
+    /// The last stage of the lab that its Raft has finished.
+    pub stage: Stage,
 }
 
 impl NetConfig {
@@ -88,6 +90,7 @@ impl NetConfig {
             lease_reads: false,
             max_clients: 10_000,
             limits: Limits::default(),
+            stage: Stage::compiled(),
         }
     }
 
@@ -105,7 +108,7 @@ impl NetConfig {
             let ids = self.peers.keys().copied().filter(|_| !self.join);
             ids.map(Addr).collect()
         });
-        let mut raft = dist_raft::Config::new(voters);
+        let mut raft = dist_raft::Config::of_stage(self.stage as u32, voters);
         raft.election_timeout = self.election_timeout..self.election_timeout * 2;
         raft.heartbeat = self.heartbeat;
         raft.lease = self.lease_reads;
@@ -121,6 +124,7 @@ impl NetConfig {
             .find(|member| member.id == MemberId::from(self.id));
         EtcdConfig {
             raft,
+            stage: self.stage,
             me: Member {
                 id: MemberId::from(self.id),
                 name: self.name.clone(),
@@ -214,21 +218,19 @@ async fn serve(
         .map(|(id, address)| (Addr(*id), address.clone()))
         .collect();
     let max_frame = shell_config.max_frame;
-    let shell: Shell<EtcdNode> =
-        Shell::boot_with_files(shell_config, Arc::new(config.node_config()), [], FILES)?;
+    let shell: Shell<EtcdNode> = boot_shell(shell_config, config.node_config(), config.stage)?;
 
     shell.refuse_strangers("raft-server", config.data.as_deref());
     let wait = explain_wait("raft-server", shell.clone(), |node| &node.admission);
     tokio::task::spawn_local(wait);
 
-    let view = shell.view().raft;
-    if !config.join && view.membership.voters.is_empty() {
+    if !config.join && shell.inspect(|node| node.membership.voters.is_empty()) {
         eprintln!(
             "raft-server: this member's first start had --join, so it waits for a leader to name \
              the voters. To start a new cluster, pass a new directory to --data"
         );
     }
-    let torn_bytes = view.dropped_bytes;
+    let torn_bytes = shell.view().raft.dropped_bytes;
     if torn_bytes > 0 {
         eprintln!(
             "raft-server: the log ended in a torn record of {torn_bytes} bytes. It was never \

@@ -1,26 +1,27 @@
 //! Starts a new cluster from a backup that `etcdctl snapshot save` took of this server or of etcd.
 //!
-//! Every member gets the same file before its first start. [`restore`] saves the file's keys and
-//! leases in the data directory as Raft's snapshot at entry 1, so all the members start with the
-//! same log without exchanging anything. The old cluster's members, alarms and sequence numbers are
-//! dropped.
+//! Every member gets the same file before its first start. [`restore`] sends the file's keys and
+//! leases to Raft as a leader's snapshot at entry 1, and puts the files that Raft writes into the
+//! data directory. All the members then start with the same log without exchanging anything. The
+//! old cluster's members, alarms and sequence numbers are dropped.
 //!
 //! A member that got a different file would silently disagree with the others, so the upper half of
 //! the cluster's number is a hash of the file and the member IDs ([`Store::fits_backup`]). The
 //! first leader picks the lower half at random, because two restores from the same file are still
 //! two different clusters.
 
-use super::member::inner_raft::{SNAPSHOT, VOTE, admission};
-use super::member::{BOOT_FILE, FILES};
+use super::format::{self, RaftFiles, Sample};
+use super::member::inner_raft::{DIR, admission};
+use super::member::{BOOT_FILE, boot_shell};
 use super::net::NetConfig;
+use super::stage::Stage;
 use super::store::Store;
-use dist_raft::{Index, Membership, Snapshot, Term};
+use dist_raft::{Index, Term};
 use node::shell::{Shell, ShellConfig, ShellError};
-use node::{Addr, Ctx, LocalTime, Node, OpId, save};
+use node::{Addr, Ctx, LocalTime, Node, OpId};
 use sha2::{Digest, Sha256};
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use tokio::task::LocalSet;
 
 /// The reason that a restore failed.
@@ -32,6 +33,8 @@ pub enum RestoreError {
     Broken(PathBuf, String),
     /// The data directory already belongs to a member.
     Taken(PathBuf),
+    /// Raft didn't keep the snapshot.
+    NotStored(PathBuf),
     /// The data directory can't be written.
     Folder(ShellError),
 }
@@ -50,6 +53,12 @@ impl fmt::Display for RestoreError {
                 "{} already has a member's files, which were left untouched: to start that \
                  member, leave out --restore; to restore the snapshot, pass a new directory to \
                  --data",
+                path.display()
+            ),
+            RestoreError::NotStored(path) => write!(
+                f,
+                "{} cannot be restored: this server's Raft was sent it in one InstallSnapshot, but \
+                 didn't report it after a restart; run `cargo lab test raft 5`",
                 path.display()
             ),
             RestoreError::Folder(err) => err.fmt(f),
@@ -72,24 +81,35 @@ pub async fn restore(file: &Path, data: &Path, config: &NetConfig) -> Result<(),
         decode_backup(&bytes, &members).map_err(|err| RestoreError::Broken(file.into(), err))?;
     drop(bytes);
 
-    let snapshot = Snapshot {
-        index: Index(1),
-        term: Term(1),
-        membership: Membership::of(members.into_iter().map(Addr)),
-        image: store.to_image().into(),
-    };
+    let voters: Vec<Addr> = members.into_iter().map(Addr).collect();
+    let files = to_raft_files(store, Addr(config.id), &voters)
+        .ok_or_else(|| RestoreError::NotStored(file.into()))?;
 
     let mut shell_config = ShellConfig::new(Addr(config.id));
     shell_config.data = Some(data.into());
     let write = async {
         let shell: Shell<InitialFiles> =
-            Shell::boot_with_files(shell_config, Arc::new(snapshot), [], FILES)?;
+            boot_shell(shell_config, (config.stage, files), config.stage)?;
         shell.shutdown().await
     };
     LocalSet::new()
         .run_until(write)
         .await
         .map_err(RestoreError::Folder)
+}
+
+/// Returns the files in which Raft stores `store` as its snapshot, if it also reads that back.
+fn to_raft_files(store: Store, me: Addr, voters: &[Addr]) -> Option<RaftFiles> {
+    let image = store.to_image();
+    drop(store);
+
+    // No member has the ID 0, so a single member gets the snapshot from there.
+    let other = voters.iter().copied().find(|voter| *voter != me);
+    let snapshot = format::first_snapshot(voters, image.clone());
+    let files = format::write(me, voters, other.unwrap_or(Addr(0)), vec![snapshot]);
+
+    let (index, term, stored) = format::read(me, voters, &files).snapshot?;
+    (index == Index(1) && term == Term(1) && stored.bytes() == image).then_some(files)
 }
 
 /// Verifies a backup, and returns the initial store for a cluster of `members`.
@@ -127,7 +147,7 @@ fn decode_backup(bytes: &[u8], members: &[u32]) -> Result<Store, String> {
 struct InitialFiles;
 
 impl Node for InitialFiles {
-    type Config = Snapshot;
+    type Config = (Stage, RaftFiles);
     type Msg = ();
     type Timer = ();
     type Op = ();
@@ -135,13 +155,15 @@ impl Node for InitialFiles {
     type View = ();
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
+        let (stage, files) = cx.cfg();
+        Sample::new(*stage).save(cx);
         // Raft's files alone would look like those of a member that has already been admitted.
         admission::Record::default().save(cx);
-        let snapshot = cx.cfg().clone();
-        save(&mut cx.disk(), VOTE, &(snapshot.term, None::<Addr>));
-        cx.disk().sync(VOTE);
-        save(&mut cx.disk(), SNAPSHOT, &Some(snapshot));
-        cx.disk().sync(SNAPSHOT);
+        for (name, bytes) in files {
+            let name = format!("{DIR}{name}");
+            cx.disk().replace(&name, bytes);
+            cx.disk().sync(&name);
+        }
         InitialFiles
     }
 

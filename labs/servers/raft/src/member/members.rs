@@ -9,11 +9,13 @@ use super::super::command::Command;
 use super::super::error::EtcdError;
 use super::super::message::{Change, Refused, Told};
 use super::super::request::{Answer, Cluster, Ret};
+use super::EtcdNode;
 use super::asks::ReadTarget;
 use super::serve::address;
 use super::turn::Turn;
 use super::writes::Waiter;
-use node::{Addr, OpId};
+use dist_raft::{Entry, Msg, Payload};
+use node::{Addr, Ctx, Node, OpId};
 use std::collections::BTreeSet;
 
 /// A majority of two voters is both of them, so a single member couldn't commit anything until the
@@ -45,6 +47,24 @@ fn id_of(addr: Addr) -> MemberId {
     MemberId::from(addr.0)
 }
 
+impl EtcdNode {
+    /// Returns true if `msg` could add a membership entry to Raft's log, or overwrite one.
+    pub(super) fn may_change_membership(&self, msg: &Msg) -> bool {
+        let Msg::AppendEntries(request) = msg else {
+            return false;
+        };
+        let is_membership = |entry: &Entry| matches!(entry.payload, Payload::Config(_));
+        self.membership_index > self.applied || request.entries.iter().any(is_membership)
+    }
+
+    /// Copies the latest membership from Raft, in time proportional to the length of the log.
+    pub(super) fn update_membership(&mut self, cx: &Ctx<'_, Self>) {
+        let view = self.raft.view(cx.now());
+        self.membership_index = view.membership_index;
+        self.membership = view.membership;
+    }
+}
+
 impl Turn<'_, '_> {
     /// Writes this member's name and addresses to the log, once per boot, as soon as there's a
     /// leader.
@@ -67,12 +87,12 @@ impl Turn<'_, '_> {
             .or_else(|| initial.iter().find(|member| member.id == id));
         let mut member = known.cloned().unwrap_or_default();
         member.id = id;
-        member.is_learner = self.node.raft.membership().learners.contains(&addr);
+        member.is_learner = self.node.membership.learners.contains(&addr);
         member
     }
 
     fn all_members(&self) -> Vec<Member> {
-        let mut servers: Vec<Addr> = self.node.raft.membership().servers().collect();
+        let mut servers: Vec<Addr> = self.node.membership.servers().collect();
         servers.sort();
         servers.into_iter().map(|addr| self.member(addr)).collect()
     }
@@ -85,7 +105,7 @@ impl Turn<'_, '_> {
     }
 
     pub fn is_learner(&self) -> bool {
-        self.node.raft.membership().learners.contains(&self.cx.me())
+        self.node.membership.learners.contains(&self.cx.me())
     }
 
     /// Responds with the member list, once this member has applied everything that's committed.
@@ -103,7 +123,7 @@ impl Turn<'_, '_> {
         if self.all_members().iter().any(shares_url) {
             return self.respond(op, Err(EtcdError::PeerUrlExists));
         }
-        let membership = self.node.raft.membership();
+        let membership = &self.node.membership;
         if learner && !membership.learners.is_empty() {
             return self.respond(op, Err(EtcdError::TooManyLearners));
         }
@@ -134,7 +154,7 @@ impl Turn<'_, '_> {
         if !are_valid_peer_urls(&peer_urls) {
             return self.respond(op, Err(EtcdError::BadMemberUrls));
         }
-        let Some(addr) = address(id).filter(|addr| self.node.raft.membership().has(*addr)) else {
+        let Some(addr) = address(id).filter(|addr| self.node.membership.has(*addr)) else {
             return self.respond(op, Err(EtcdError::MemberNotFound));
         };
         let shares_url = |other: &Member| {
@@ -157,7 +177,7 @@ impl Turn<'_, '_> {
     /// We only see our own options, so we assume that each of the others still lists the members
     /// that existed when it first started.
     fn others_would_dial(&self, moved: Addr, url: &str) -> bool {
-        let servers = self.node.raft.membership().servers();
+        let servers = self.node.membership.servers();
         let Some(newest_other) = servers.filter(|addr| *addr != moved).max() else {
             return true;
         };
@@ -230,7 +250,7 @@ impl Turn<'_, '_> {
     }
 
     fn current_cluster(&self) -> Cluster {
-        let membership = self.node.raft.membership();
+        let membership = &self.node.membership;
         let known = self.node.store.members().map(|member| member.id);
         let initial = self.cx.cfg().first.iter().map(|member| member.id);
         let mut ids: BTreeSet<Addr> = known.chain(initial).filter_map(address).collect();
@@ -246,8 +266,8 @@ impl Turn<'_, '_> {
 
     /// Returns true if this member's removal is committed. Until then, it could still be undone.
     fn was_removed(&self) -> bool {
-        let committed = self.node.raft.membership_at(self.node.applied);
-        committed.removed.contains(&self.cx.me())
+        self.node.membership.removed.contains(&self.cx.me())
+            && self.node.membership_index <= self.node.applied
     }
 }
 

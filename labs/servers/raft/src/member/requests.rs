@@ -6,6 +6,7 @@ use super::super::command::Command;
 use super::super::error::EtcdError;
 use super::super::message::{Change, Query};
 use super::super::request::{AlarmAsk, Answer, Request, Status};
+use super::super::stage::Stage;
 use super::super::store::{Done, check_key, check_put, check_txn};
 use super::asks::ReadTarget;
 use super::serve::address;
@@ -62,6 +63,11 @@ impl Turn<'_, '_> {
     /// Rejects a request if it's invalid, if this member can't serve it, or if the store or the
     /// queues are full. A full store also raises an alarm.
     fn admit(&mut self, request: &Request) -> Result<(), EtcdError> {
+        let stage = self.cx.cfg().stage;
+        stage
+            .require(needed_stage(request))
+            .map_err(EtcdError::Unimplemented)?;
+
         match request {
             Request::Range(range) => check_key(&range.keys.key)?,
             Request::Put(put) => check_put(put)?,
@@ -120,7 +126,7 @@ impl Turn<'_, '_> {
     }
 
     fn check_member(&self, id: MemberId) -> Result<(), EtcdError> {
-        let membership = self.node.raft.membership();
+        let membership = &self.node.membership;
         match address(id) {
             // We may not have heard of the member yet, so let the leader decide.
             Some(addr) if !membership.removed.contains(&addr) => Ok(()),
@@ -181,6 +187,18 @@ impl Turn<'_, '_> {
             applied: self.node.applied.0,
             is_learner: self.is_learner(),
         }
+    }
+}
+
+/// Returns the stage of the lab that Raft needs for `request`.
+fn needed_stage(request: &Request) -> Stage {
+    match request {
+        Request::Defragment => Stage::Snapshots,
+        Request::MemberAdd { .. }
+        | Request::MemberPromote(_)
+        | Request::MemberRemove(_)
+        | Request::MoveLeader(_) => Stage::Membership,
+        _ => Stage::Store,
     }
 }
 

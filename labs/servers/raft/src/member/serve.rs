@@ -56,7 +56,11 @@ impl Turn<'_, '_> {
                 None => return self.reply(requester, Told::Refused(Refused::BadTransferee)),
             },
         };
+        let is_change = matches!(op, raft::Op::Change(_));
         self.ask_raft(op, Purpose::Query(requester, query));
+        if is_change {
+            self.node.update_membership(self.cx);
+        }
     }
 
     fn to_raft_change(&self, change: Change) -> Result<raft::Change, Refused> {
@@ -64,7 +68,7 @@ impl Turn<'_, '_> {
         Ok(match change {
             Change::AddLearner(id) => {
                 let id = to_addr(id)?;
-                let learners = &self.node.raft.membership().learners;
+                let learners = &self.node.membership.learners;
                 if !learners.is_empty() && !learners.contains(&id) {
                     return Err(Refused::TooManyLearners);
                 }

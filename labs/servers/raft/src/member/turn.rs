@@ -4,6 +4,7 @@
 
 use super::super::command::decode;
 use super::super::request::{Answer, Ret};
+use super::super::stage::Stage;
 use super::super::store::Store;
 use super::super::{command::Command, error::EtcdError};
 use super::serve::Purpose;
@@ -173,6 +174,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.node.applied = index;
         self.node.image_bytes = image.len() as u64;
         self.node.log_bytes = 0;
+        self.node.update_membership(self.cx);
         self.node.cluster.dirty = true;
 
         self.fail_writes_in_snapshot();
@@ -207,7 +209,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         let threshold = limits.log_bytes.max(2 * self.node.image_bytes);
         // Zero to three sixths of the threshold.
         let stagger = threshold / 6 * u64::from(self.cx.me().0 % 4);
-        if self.node.log_bytes >= threshold - stagger {
+        if self.cx.cfg().stage >= Stage::Snapshots && self.node.log_bytes >= threshold - stagger {
             self.write_image();
         }
     }

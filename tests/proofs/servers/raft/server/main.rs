@@ -5,5 +5,6 @@ mod checkers;
 mod elections;
 mod leases;
 mod overload;
+mod stages;
 mod store;
 mod swarm;

@@ -7,6 +7,7 @@ use raft_server::api::*;
 use raft_server::config::{EtcdConfig, Limits};
 use raft_server::member::{EtcdNode, EtcdView};
 use raft_server::request::{Answer, Op, Request, Ret};
+use raft_server::stage::Stage;
 use raft_server::store::Done;
 use sim::history::History;
 use sim::linear::{self, Model};
@@ -16,7 +17,7 @@ use std::collections::BTreeMap;
 pub const MEMBERS: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
 
 /// A member whose images are frequent and small, and whose patience is short.
-fn config(me: Addr) -> EtcdConfig {
+pub fn config(me: Addr) -> EtcdConfig {
     let member = |addr: &Addr| Member {
         id: addr.0.into(),
         name: format!("m{addr}"),
@@ -28,6 +29,7 @@ fn config(me: Addr) -> EtcdConfig {
     raft.chunk_bytes = 64;
     EtcdConfig {
         raft,
+        stage: Stage::Membership,
         me: member(&me),
         first: MEMBERS.iter().map(member).collect(),
         limits: Limits {

@@ -183,6 +183,7 @@ fn requests_count_until_they_are_answered() {
         // This node takes every write and answers none, like a follower whose disk hangs.
         let config = EtcdConfig {
             raft: dist_raft::Config::new([1, 2, 3].map(Addr)),
+            stage: raft_server::stage::Stage::Membership,
             me: Default::default(),
             first: Vec::new(),
             limits: Limits {

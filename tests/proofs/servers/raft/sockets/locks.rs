@@ -72,6 +72,7 @@ fn a_client_that_asks_again_and_goes_away_keeps_the_lock_that_it_holds() {
         };
         let config = EtcdConfig {
             raft: dist_raft::Config::new([Addr(1)]),
+            stage: raft_server::stage::Stage::Membership,
             first: vec![me.clone()],
             me,
             limits: Limits::default(),

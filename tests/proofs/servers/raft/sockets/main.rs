@@ -7,6 +7,7 @@ mod copies;
 #[cfg(target_os = "linux")]
 mod fan_out;
 mod folders;
+mod formats;
 mod locks;
 mod lost;
 mod members;
@@ -15,6 +16,7 @@ mod members;
 mod memory;
 mod observers;
 mod restore;
+mod stages;
 mod stop;
 mod strangers;
 mod transcript;
