@@ -7,12 +7,14 @@
 //! | `members.rs` | learners, promotion, removal, another leader |
 //! | `snapshot.rs`, `alone.rs` | snapshots: etcd's for ours, ours for etcd |
 //! | `kill.rs` | `kill -9` of some and of all, damaged files |
+//! | `unfinished.rs`, `copy.rs` | the server on a lab that ends with stage 4 |
 //! | `bench.rs` | ours beside etcd |
 //! | `record.rs` | what etcd answers, for the server's own tests |
 //! | `proto.rs` | the committed code is what the `.proto` files generate |
 
 mod alone;
 mod bench;
+mod copy;
 mod crate_client;
 mod down;
 mod first;
@@ -22,13 +24,14 @@ mod proto;
 mod record;
 mod snapshot;
 mod tools;
+mod unfinished;
 
 use crate::outcome::{Check, run_all, run_named};
 use crate::raft::history;
 use std::process::ExitCode;
 
 /// The checks, by name.
-const CHECKS: [(&str, Check); 11] = [
+const CHECKS: [(&str, Check); 12] = [
     ("proto", proto::same),
     ("recorded", record::same),
     ("etcdctl", tools::side_by_side),
@@ -40,6 +43,7 @@ const CHECKS: [(&str, Check); 11] = [
     ("history", history::linearizable),
     ("kill-9", kill::rounds),
     ("damage", kill::damaged_files),
+    ("stage-4", unfinished::after_stage_4),
 ];
 
 /// What is not the exercise.

@@ -335,7 +335,7 @@ pub static COMMANDS: &[Command] = &[
         program: Program::Learn,
         summary: "run a lab with its real system, or your design as real processes",
         details: "A design is your solution to a challenge or to `shards`. Other labs only take \
-                  --yes.\n--ours and the options that name a system are for the capstone, which \
+                  --yes, and `raft` also takes --solution.\n--ours and the options that name a system are for the capstone, which \
                   never kills a system that you name.",
         options: &[
             ("yes", "download Kafka or build Consul without asking"),

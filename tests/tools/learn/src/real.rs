@@ -8,9 +8,11 @@ use lab::error::Error;
 use lab::machine::advice_after_build;
 use lab_core::build::build_folder;
 use lab_core::build::cargo;
-use lab_core::run::testing::{self, Side};
+use lab_core::report::readable::print_wrapped;
+use lab_core::run::testing::{self, Settings, Side};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::verdict::StageResult;
 use std::sync::atomic::AtomicBool;
 
 /// Runs the exercise, and returns its exit code: 0 if it showed what it should, 1 if it didn't, and
@@ -38,10 +40,54 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
         )));
     }
     doctor::report_missing_systems(lab);
-    build_and_run(workbook, lab, args)
+    let raft_stage = (lab.name == exercises::RAFT && !args.solution)
+        .then(|| test_raft(workbook, lab))
+        .transpose()?;
+    build_and_run(workbook, lab, args, raft_stage)
 }
 
-fn build_and_run(workbook: &Workbook, lab: &Lab, args: &args::Real) -> Result<u8, Error> {
+/// Returns the last stage of the learner's Raft that its server may use.
+///
+/// We run the tests instead of reading the progress, which may be about other code. The learner
+/// could have switched routes or reset a stage since then.
+fn test_raft(workbook: &Workbook, lab: &Lab) -> Result<u32, Error> {
+    const FIRST: u32 = exercises::RAFT_SERVER_STAGE;
+    eprintln!("note: testing which stages of your Raft the server can use");
+    let package = testing::package(workbook, lab, Side::Learner);
+    let settings = Settings::default();
+    let never_cancel = AtomicBool::new(false);
+
+    let mut passed = None;
+    for stage in lab.stages.iter().filter(|stage| stage.number() >= FIRST) {
+        let (results, _) =
+            testing::run_stages(&package, lab, &[stage], &settings, &never_cancel, |_| {})?;
+        if !results.first().is_some_and(StageResult::all_passed) {
+            break;
+        }
+        passed = Some(stage.number());
+    }
+
+    let last = passed.ok_or_else(|| {
+        Error::Usage(format!(
+            "the server needs stages 1 to {FIRST} of your Raft, but stage {FIRST} doesn't pass \
+             yet: run `cargo lab test raft {FIRST}`"
+        ))
+    })?;
+    if lab.stage(last + 1).is_some() {
+        print_wrapped(&format!(
+            "Stage {} doesn't pass yet, so the server only uses stages 1 to {last}.\n",
+            last + 1
+        ));
+    }
+    Ok(last)
+}
+
+fn build_and_run(
+    workbook: &Workbook,
+    lab: &Lab,
+    args: &args::Real,
+    raft_stage: Option<u32>,
+) -> Result<u8, Error> {
     let name = args.lab.as_str();
     let dir = build_folder::for_workbook(&workbook.root);
     let program = format!("real{}", std::env::consts::EXE_SUFFIX);
@@ -60,6 +106,8 @@ fn build_and_run(workbook: &Workbook, lab: &Lab, args: &args::Real) -> Result<u8
             .args(["--package", "real"])
             .args(feature_args)
             .args(arguments);
+        // The exercise compiles the server, whose `stage.rs` reads this.
+        command.envs(raft_stage.map(|stage| ("RAFT_SERVER_STAGE", stage.to_string())));
         exercises::disable_prompts_unless_interactive(&mut command);
         command
             .current_dir(&workbook.root)

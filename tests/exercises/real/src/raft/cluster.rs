@@ -7,7 +7,7 @@ use crate::servers::{Build, Folder, GET_ETCD, built_with, free_port};
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs::File;
 use std::net::TcpStream;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -34,6 +34,20 @@ impl Kind {
             Kind::Etcd => "etcd",
         }
     }
+
+    /// Builds the server if it's not etcd, and returns its path.
+    pub fn program(self) -> Result<PathBuf, Outcome> {
+        match self {
+            Kind::Ours(build) => built_with(
+                "raft-solution",
+                "raft-server",
+                "raft-solution/server",
+                build,
+            ),
+            Kind::Yours => built_with("raft-lab", "raft-server-lab", "server", Build::Dev),
+            Kind::Etcd => Ok("etcd".into()),
+        }
+    }
 }
 
 /// One member.
@@ -52,7 +66,8 @@ pub struct Member {
 pub struct Cluster {
     /// The server that the members run.
     pub kind: Kind,
-    program: PathBuf,
+    /// The executable that [`Cluster::up`] starts.
+    pub program: PathBuf,
     /// The members; the first is member 1.
     pub members: Vec<Member>,
     /// The links between them, if they can be cut.
@@ -63,25 +78,20 @@ pub struct Cluster {
 impl Cluster {
     /// Starts three members with empty folders, and waits until they have a leader.
     pub fn start(kind: Kind) -> Result<Cluster, Outcome> {
-        Cluster::build(kind, false)
+        Cluster::launch(kind, kind.program()?, false)
     }
 
     /// As [`Cluster::start`], with links that can be cut.
     pub fn start_with_links(kind: Kind) -> Result<Cluster, Outcome> {
-        Cluster::build(kind, true)
+        Cluster::launch(kind, kind.program()?, true)
     }
 
-    fn build(kind: Kind, with_links: bool) -> Result<Cluster, Outcome> {
-        let program = match kind {
-            Kind::Ours(build) => built_with(
-                "raft-solution",
-                "raft-server",
-                "raft-solution/server",
-                build,
-            )?,
-            Kind::Yours => built_with("raft-lab", "raft-server-lab", "server", Build::Dev)?,
-            Kind::Etcd => "etcd".into(),
-        };
+    /// Starts three members of a learner's server that's already built.
+    pub fn start_program(program: &Path) -> Result<Cluster, Outcome> {
+        Cluster::launch(Kind::Yours, program.into(), false)
+    }
+
+    fn launch(kind: Kind, program: PathBuf, with_links: bool) -> Result<Cluster, Outcome> {
         let folder = Folder::new()?;
         let mut ports = Vec::new();
         for _ in 0..MEMBERS {
@@ -253,14 +263,8 @@ impl Cluster {
         // Prefer the server's own error message to the last line of its output.
         let own = said.lines().rfind(|line| line.starts_with("raft-server: "));
         let last = own.or(said.lines().last()).unwrap_or("nothing");
-        let todo = match said.contains("not yet implemented: task") {
-            true => {
-                "\n         you haven't written that task yet: `cargo lab test raft` shows where you are"
-            }
-            false => "",
-        };
         fail(format!(
-            "member {} exited unexpectedly ({status}). Its last message was:\n         {last}{todo}",
+            "member {} exited unexpectedly ({status}). Its last message was:\n         {last}",
             at + 1,
         ))
     }
@@ -298,7 +302,7 @@ fn endpoints<'m>(members: impl Iterator<Item = &'m Member>) -> String {
     each.collect::<Vec<_>>().join(",")
 }
 
-fn ours(at: usize, seen: &[u16], client: u16, data: &std::path::Path) -> Vec<String> {
+fn ours(at: usize, seen: &[u16], client: u16, data: &Path) -> Vec<String> {
     let peers = seen.iter().enumerate();
     let peers: Vec<String> = peers
         .map(|(at, port)| format!("{}=127.0.0.1:{port}", at + 1))
@@ -316,7 +320,7 @@ fn ours(at: usize, seen: &[u16], client: u16, data: &std::path::Path) -> Vec<Str
     words.into()
 }
 
-fn etcd(at: usize, seen: &[u16], client: u16, peer: u16, data: &std::path::Path) -> Vec<String> {
+fn etcd(at: usize, seen: &[u16], client: u16, peer: u16, data: &Path) -> Vec<String> {
     let first = seen.iter().enumerate();
     let first: Vec<String> = first
         .map(|(at, port)| format!("m{}=http://127.0.0.1:{port}", at + 1))

@@ -6,8 +6,13 @@ use super::history::{Clients, judge};
 use crate::outcome::{Checked, Outcome};
 use crate::servers::Build;
 use rustix::process::Signal;
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
+/// The directory with the links to the servers, relative to the workbook.
+const LINKS: &str = ".lab/bin";
 /// How long a fault lasts.
 const FAULT: Duration = Duration::from_secs(4);
 /// How long the clients go on before it and after it.
@@ -60,13 +65,32 @@ pub fn reference() -> Checked {
 
 /// The table for etcd and the learner's Raft.
 pub fn learner() -> Checked {
-    // Start the learner's cluster first, so that an unfinished task is reported at once.
-    Cluster::start(Kind::Yours)?;
     table(Kind::Yours)
+}
+
+/// Builds the server, and links to it from a path that the book can name. The path of the build
+/// directory differs from one machine to the next.
+fn build_and_link(kind: Kind) -> Result<(), Outcome> {
+    let program = kind.program()?;
+    let name = program.file_name().expect("a program has a name");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let link = Path::new(LINKS).join(name);
+
+    fs::create_dir_all(root.join(LINKS))?;
+    if root.join(&link).is_symlink() {
+        fs::remove_file(root.join(&link))?;
+    }
+    symlink(&program, root.join(&link))?;
+    println!(
+        "The server is built, and you can start it as {}\n",
+        link.display()
+    );
+    Ok(())
 }
 
 /// Runs each fault on each cluster, and prints a row for each.
 fn table(own: Kind) -> Checked {
+    build_and_link(own)?;
     println!(
         "| fault | cluster | answered before | longest pause | answered during | after | open | history |"
     );

@@ -16,7 +16,7 @@ const MAX_LOAD_SECS: u64 = 240;
 pub struct Real {
     pub lab: String,
     pub solution: bool,
-    /// The options to pass on to the exercise. Only the capstone takes any besides `--yes`.
+    /// The options to pass on to the exercise. Most labs only take `--yes`.
     pub options: Vec<String>,
 }
 
@@ -26,7 +26,9 @@ impl Real {
         let lab = require_lab(line, "lock")?;
 
         let is_forwarded = |(name, _): &&(&str, &str)| {
-            *name == "yes" || (lab == "capstone" && !CLUSTER_OPTIONS.contains(name))
+            *name == "yes"
+                || (lab == exercises::RAFT && *name == "solution")
+                || (lab == "capstone" && !CLUSTER_OPTIONS.contains(name))
         };
         let mut options = Vec::new();
         for (name, _) in line.command.options.iter().filter(is_forwarded) {
@@ -41,7 +43,8 @@ impl Real {
         }
 
         Ok(Real {
-            solution: lab == "capstone" && line.flag("solution"),
+            solution: ["capstone", exercises::RAFT].contains(&lab.as_str())
+                && line.flag("solution"),
             lab,
             options,
         })

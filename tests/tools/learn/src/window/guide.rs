@@ -236,9 +236,18 @@ impl Window<'_> {
             return steps;
         }
         let is_done = |stage: &Stage| progress.is_done(name, stage);
-        let mut due = lab.stages.iter().filter(|stage| stage.before.is_none());
-        if !due.all(is_done) || !lab.lent.is_empty() {
+        if !lab.lent.is_empty() {
             return String::new();
+        }
+        let mut due = lab.stages.iter().filter(|stage| stage.before.is_none());
+        if !due.all(is_done) {
+            let has_server =
+                name == exercises::RAFT && self.stage.number() >= exercises::RAFT_SERVER_STAGE;
+            return if has_server {
+                self.real_line()
+            } else {
+                String::new()
+            };
         }
 
         let mut text = String::new();
@@ -257,15 +266,21 @@ impl Window<'_> {
         text
     }
 
+    /// Returns the offer of the lab's exercise with a real system, or an empty string if it has none.
+    fn real_line(&self) -> String {
+        let Lab { name, real, .. } = self.lab;
+        if !exercises::has_exercise(self.workbook, name) {
+            return String::new();
+        }
+        format!("  real      Try your code with {real}: `cargo lab real {name}`\n")
+    }
+
     /// Returns the announcement that the lab is finished, and how to run it for real.
     fn finished_lab_lines(&self) -> String {
         let name = &self.lab.name;
         let finished = format!("You've finished the lab \"{}\".", self.lab.title);
         let mut text = format!("  {}\n", paint(Color::Green, &finished));
-        if exercises::has_exercise(self.workbook, name) {
-            let system = &self.lab.real;
-            text += &format!("  real      Try your code with {system}: `cargo lab real {name}`\n");
-        }
+        text += &self.real_line();
         if name == exercises::SHARDS {
             text +=
                 &format!("  real      Run your bank as nine processes: `cargo lab real {name}`\n");
