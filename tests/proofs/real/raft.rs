@@ -7,7 +7,7 @@
 //! | `members.rs` | learners, promotion, removal, another leader |
 //! | `snapshot.rs`, `alone.rs` | snapshots: etcd's for ours, ours for etcd |
 //! | `kill.rs` | `kill -9` of some and of all, damaged files |
-//! | `unfinished.rs`, `copy.rs` | the server on a lab that ends with stage 4 |
+//! | `unfinished.rs`, `routes.rs`, `copy.rs` | the server on a lab that ends with stage 4, and on the whole route |
 //! | `bench.rs` | ours beside etcd |
 //! | `record.rs` | what etcd answers, for the server's own tests |
 //! | `proto.rs` | the committed code is what the `.proto` files generate |
@@ -22,6 +22,7 @@ mod kill;
 mod members;
 mod proto;
 mod record;
+mod routes;
 mod snapshot;
 mod tools;
 mod unfinished;
@@ -31,7 +32,7 @@ use crate::raft::history;
 use std::process::ExitCode;
 
 /// The checks, by name.
-const CHECKS: [(&str, Check); 12] = [
+const CHECKS: [(&str, Check); 13] = [
     ("proto", proto::same),
     ("recorded", record::same),
     ("etcdctl", tools::side_by_side),
@@ -44,6 +45,7 @@ const CHECKS: [(&str, Check); 12] = [
     ("kill-9", kill::rounds),
     ("damage", kill::damaged_files),
     ("stage-4", unfinished::after_stage_4),
+    ("whole", routes::whole),
 ];
 
 /// What is not the exercise.

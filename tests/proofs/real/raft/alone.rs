@@ -1,8 +1,9 @@
 //! A member alone, ours or etcd's.
 
 use crate::outcome::Outcome;
+use crate::raft::cluster::Kind;
 use crate::servers::GET_ETCD;
-use crate::servers::{Build, Process, built_with, free_port, spawn};
+use crate::servers::{Build, Process, free_port, spawn};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -52,13 +53,12 @@ pub fn etcd(data: &Path, restore: Option<&Path>) -> Result<Process, Outcome> {
 
 /// A `raft-server` with this data folder. `restore` is a snapshot that it is to begin with.
 pub fn ours(data: &Path, restore: Option<&Path>) -> Result<Process, Outcome> {
+    server(&Kind::Ours(Build::Dev).program()?, data, restore)
+}
+
+/// Starts `program`, which is a `raft-server` on any Raft, as the only member of its cluster.
+pub fn server(program: &Path, data: &Path, restore: Option<&Path>) -> Result<Process, Outcome> {
     let client = free_port()?;
-    let program = built_with(
-        "raft-solution",
-        "raft-server",
-        "raft-solution/server",
-        Build::Dev,
-    )?;
     let mut command = Command::new(program);
     command
         .args(["--id", "1", "--peers", "1=127.0.0.1:0"])
