@@ -335,8 +335,8 @@ pub static COMMANDS: &[Command] = &[
         program: Program::Learn,
         summary: "run a lab with its real system, or your design as real processes",
         details: "A design is your solution to a challenge or to `shards`. Other labs only take \
-                  --yes, and `raft` also takes --solution.\n--ours and the options that name a system are for the capstone, which \
-                  never kills a system that you name.",
+                  --yes,\nand `raft` also takes --solution. --ours and the options that name a \
+                  system are for the capstone, which\nnever kills a system that you name.",
         options: &[
             ("yes", "download Kafka or build Consul without asking"),
             ("solution", "run our solution instead of your code"),
