@@ -10,13 +10,6 @@ use dist_raft::Msg;
 
 /// The directory for Raft's files, relative to the node's data directory.
 pub const DIR: &str = "raft/";
-// Only `log-server` may use these three, because it always runs our guided Raft.
-/// The file with the current term and vote.
-pub const VOTE: &str = "raft/vote";
-/// The file with the log entries after the snapshot.
-pub const LOG: &str = "raft/log";
-/// The file with the latest snapshot.
-pub const SNAPSHOT: &str = "raft/snapshot";
 
 /// Returns true if the sender of `msg` is acting as a leader, or trying to become one.
 pub fn wants_to_lead(msg: &Msg) -> bool {

@@ -44,12 +44,7 @@ use waiting::CommandQueue;
 pub const LOGS: Addr = Addr(0);
 
 /// The files that a broker of any release keeps in its own directory.
-pub const FILES: &[&str] = &[
-    inner_raft::VOTE,
-    inner_raft::LOG,
-    inner_raft::SNAPSHOT,
-    admission::FILE,
-];
+pub const FILES: &[&str] = &["raft/vote", "raft/log", "raft/snapshot", admission::FILE];
 
 /// How often a broker sends a heartbeat and checks its timeouts.
 const TICK: Duration = Duration::from_millis(100);

@@ -118,6 +118,8 @@ pub fn first_snapshot(voters: &[Addr], image: Vec<u8>) -> Msg {
 /// The files of a follower with a vote, two entries and, from stage 5 on, a snapshot.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Sample {
+    /// The stage of the server that wrote them.
+    pub stage: Stage,
     /// The files.
     pub files: RaftFiles,
     /// What the Raft that wrote them reads back.
@@ -158,7 +160,11 @@ impl Sample {
 
         let files = write(Self::FOLLOWER, Self::VOTERS, Self::LEADER, messages);
         let recovered = read(Self::FOLLOWER, Self::VOTERS, &files);
-        Sample { files, recovered }
+        Sample {
+            stage,
+            files,
+            recovered,
+        }
     }
 
     /// Adds this sample to [`FILE`]. Call it before Raft writes to the directory.
@@ -176,22 +182,33 @@ impl Sample {
     }
 }
 
-/// Fails if the directory `data` may have files that this server's Raft can't read.
-pub fn check(data: &Path) -> Result<(), ShellError> {
+/// Fails if the directory `data` may have files that a server of this `stage` can't use.
+pub fn check(data: &Path, stage: Stage) -> Result<(), ShellError> {
     let path = data.join(FILE);
     let open_error = |reason: String| ShellError::Open(path.clone(), reason);
-    let is_readable = match fs::read(&path) {
-        Ok(bytes) => postcard::from_bytes::<Vec<Sample>>(&bytes)
-            .map_err(|err| open_error(format!("the file is damaged ({err})")))?
-            .iter()
-            .all(Sample::is_readable),
-        // Releases up to 0.7 left no samples, and only had the guided Raft.
-        Err(err) if err.kind() == io::ErrorKind::NotFound => {
-            !data.join(DIR).exists() || !std::any::type_name::<Raft>().contains("::whole::")
+    let (is_readable, needed_stage) = match fs::read(&path) {
+        Ok(bytes) => {
+            let samples: Vec<Sample> = postcard::from_bytes(&bytes)
+                .map_err(|err| open_error(format!("the file is damaged ({err})")))?;
+            let latest = samples.iter().map(|sample| sample.stage).max();
+            (samples.iter().all(Sample::is_readable), latest)
         }
-        Err(err) => return Err(open_error(err.to_string())),
+        Err(err) if err.kind() != io::ErrorKind::NotFound => {
+            return Err(open_error(err.to_string()));
+        }
+        // Releases up to 0.7 left no samples, and only had the finished guided Raft.
+        Err(_) if data.join(DIR).exists() => {
+            let is_guided = !std::any::type_name::<Raft>().contains("::whole::");
+            (is_guided, Some(Stage::Membership))
+        }
+        Err(_) => (true, None),
     };
 
+    // With a snapshot or a change of members that it can't handle, a member would get stuck.
+    if let Some(Err(reason)) = needed_stage.map(|needed| stage.require(needed)) {
+        let reason = format!("a server of a later stage has used it, so {reason}");
+        return Err(ShellError::Open(data.into(), reason));
+    }
     if is_readable {
         return Ok(());
     }

@@ -29,10 +29,6 @@
 mod asks;
 mod founding;
 mod gathered;
-#[allow(
-    dead_code,
-    reason = "only `log-server` knows the names of Raft's files"
-)]
 #[path = "../../inner_raft.rs"]
 pub(super) mod inner_raft;
 mod lessor;
@@ -60,7 +56,7 @@ use node::{Addr, Ctx, LocalTime, Node, OpId, Role, load, save};
 use serde::Serialize;
 use serve::{Purpose, Requester};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 use std::time::Duration;
 use turn::Turn;
 use watchers::Watchers;
@@ -192,7 +188,9 @@ impl Node for EtcdNode {
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         // A learner who finishes a stage may restart one member before the others.
-        if msg.stage() > cx.cfg().stage {
+        if let Err(reason) = cx.cfg().stage.require(msg.stage()) {
+            static WARNING: Once = Once::new();
+            WARNING.call_once(|| eprintln!("raft-server: ignoring a peer's message: {reason}"));
             return;
         }
 
@@ -340,7 +338,7 @@ pub(super) fn boot_shell<N: Node>(
     stage: Stage,
 ) -> Result<Shell<N>, ShellError> {
     if let Some(data) = &shell_config.data {
-        format::check(data)?;
+        format::check(data, stage)?;
     }
 
     // The shell finds Raft's other files too, but it keeps a second copy of those in memory.

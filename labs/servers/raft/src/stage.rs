@@ -1,8 +1,10 @@
 //! How much of the Raft lab the server may use. It runs from stage 4 on, and never calls the parts
 //! of Raft that later stages add.
 
+use serde::{Deserialize, Serialize};
+
 /// The last stage of the lab that the server's Raft has finished.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Stage {
     /// Elections, replication, persistence and reads. The log is never compacted.
     Store = 4,

@@ -106,3 +106,16 @@ fn a_directory_from_stage_4_opens_at_stage_6() {
         assert_eq!(value, Some(b"yes".to_vec()));
     });
 }
+
+#[test]
+fn a_directory_from_stage_6_does_not_open_at_stage_4() {
+    let folder = folder();
+    let data = folder.path();
+    local(async {
+        for member in members(1, |config| config.data = Some(data.into())).await {
+            member.stopped().await;
+        }
+        let err = format::check(data, Stage::Store).expect_err("is refused");
+        assert!(err.to_string().contains("needs stage 6"), "{err}");
+    });
+}
