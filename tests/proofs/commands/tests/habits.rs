@@ -94,20 +94,25 @@ fn mine_runs_unit_tests_without_points() {
 }
 
 #[test]
-fn a_crate_in_the_graded_manifest_gets_a_warning_also_in_a_handout() {
+fn a_crate_in_the_graded_manifest_fails_the_stages_also_in_a_handout() {
     let copy = Copy::solved("habits_crate");
+    let solution = copy.read("labs/toy/src/lib.rs");
     let handout = crate::hunt::hand_out(&copy, "habits_handout", "toy");
-    for (copy, warning) in [(copy, "remove `sim` from"), (handout, "restore")] {
+    for (copy, advice) in [(copy, "remove `sim` from"), (handout, "restore")] {
+        copy.write("labs/toy/src/lib.rs", &solution);
         let manifest = "tests/graded/toy/Cargo.toml";
         copy.write(manifest, &copy.read(manifest).replace('\n', "\r\n"));
-        assert!(!copy.lab("test toy 1").out.contains(manifest));
+        copy.lab("test toy 1").ends_with(0);
         run(
             &copy.root,
             "add --offline -p toy-lab sim --target cfg(all())",
         )
         .ends_with(0);
-        copy.lab("test toy 1")
-            .has(&format!("warning: {warning} {manifest}"));
+
+        let advice = format!("{advice} {manifest}");
+        copy.lab("test toy 1").ends_with(1).has(&advice);
+        copy.lab("test toy --mine").ends_with(1).has(&advice);
+        copy.lab("grade toy").has(&advice).has(" 0 of 30 points");
     }
 }
 

@@ -7,7 +7,6 @@ use lab::rust_text::code_only;
 use lab::skeleton;
 use lab::style::{Color, paint};
 use lab_core::build::cargo::Built;
-use lab_core::build::crates;
 use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
@@ -77,20 +76,10 @@ pub fn render_hints(workbook: &Workbook, lab: &Lab, stages: &[&Stage], built: &B
     }
 
     let label = paint(Color::Yellow, "hint:");
-    let mut text = added_crates_warning(workbook, lab);
-    text.extend(hints.iter().map(|hint| format!("  {label} {hint}\n")));
-    text
-}
-
-/// Returns a warning if the learner added crates that won't be available for grading, or if we
-/// can't read their manifest. Otherwise returns an empty string.
-pub fn added_crates_warning(workbook: &Workbook, lab: &Lab) -> String {
-    let warning = match crates::warning(workbook, lab) {
-        Ok(None) => return String::new(),
-        Ok(Some(warning)) => warning,
-        Err(error) => error.to_string(),
-    };
-    format!("  {} {warning}\n", paint(Color::Yellow, "warning:"))
+    hints
+        .iter()
+        .map(|hint| format!("  {label} {hint}\n"))
+        .collect()
 }
 
 /// Returns the hints for the learner's sources. In a node's code, we don't flag a word that the

@@ -6,6 +6,7 @@ use crate::{
 };
 use lab::error::Error;
 use lab::skeleton;
+use lab_core::build::crates;
 use lab_core::report::learner_tests;
 use lab_core::report::readable::print_wrapped;
 use lab_core::source::learner_sources;
@@ -77,13 +78,17 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
 
 /// Runs the learner's unit tests and their `tests/mine.rs`, for `--mine`.
 fn test_mine(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
+    if let Some(advice) = crates::how_to_restore(workbook, lab)? {
+        print_wrapped(&format!("  {advice}\n"));
+        return Ok(false);
+    }
+
     let unit_tests_pass = unit_tests::run(workbook, lab)?;
     let others_pass = if own_tests::are_ungraded(workbook, lab) {
         own_tests::run(workbook, lab)?
     } else {
         learner_tests::command(workbook, lab)?
     };
-    print_wrapped(&common_mistakes::added_crates_warning(workbook, lab));
     Ok(unit_tests_pass && others_pass)
 }
 

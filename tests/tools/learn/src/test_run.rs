@@ -9,7 +9,7 @@ use lab::route::Route;
 use lab::spelling::suggestion;
 use lab::style;
 use lab_core::build::cargo::Built;
-use lab_core::build::freshness;
+use lab_core::build::{crates, freshness};
 use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::regressions;
@@ -131,6 +131,9 @@ pub fn run(
     settings.locates_fault = true;
     if !settings.is_partial() {
         settings.rejected = Violations::find(workbook, lab).by_stage();
+        settings
+            .rejected
+            .extend(crates::rejected_stages(workbook, lab)?);
         settings.failures = Some(trace::failures_dir(workbook, &lab.name)?);
     }
 

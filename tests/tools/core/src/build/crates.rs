@@ -10,7 +10,7 @@ use crate::workbook::manifest::{self, Lab};
 use crate::workbook::tables::read_table;
 use crate::workbook::{Workbook, checksums};
 use lab::error::Error;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use toml::{Table, Value};
 
@@ -48,17 +48,27 @@ pub fn hint(package: &Package, errors: &[CompileError]) -> Result<Option<String>
     )))
 }
 
-/// Returns a warning if a crate was added to the graded manifest, for example by `cargo add -p`.
-/// The tests would pass on this machine, but fail when a course grades them.
-pub fn warning(workbook: &Workbook, lab: &Lab) -> Result<Option<String>, Error> {
+/// Returns every stage's number with the reason why it fails, if a crate was added to the graded
+/// manifest. Code that uses that crate would pass on this machine, but wouldn't compile in class.
+pub fn rejected_stages(workbook: &Workbook, lab: &Lab) -> Result<BTreeMap<u32, String>, Error> {
+    let reason = how_to_restore(workbook, lab)?;
+    let stages = lab.stages.iter();
+    Ok(stages
+        .filter_map(|stage| Some((stage.number(), reason.clone()?)))
+        .collect())
+}
+
+/// Returns advice if a crate was added to the graded manifest, for example by `cargo add -p`.
+pub fn how_to_restore(workbook: &Workbook, lab: &Lab) -> Result<Option<String>, Error> {
     if workbook.hunt.is_some() {
         return Ok(None);
     }
     let path = format!("tests/graded/{}/Cargo.toml", lab.name);
     let file = workbook.root.join(&path);
 
+    // A handout's manifest is the course's original, even if the instructor added a crate to it.
     // Without the reference we can't regenerate the original, so we can only compare hashes.
-    if !workbook.has_reference(&lab.name) {
+    if checksums::is_handed_out(&workbook.root) || !workbook.has_reference(&lab.name) {
         let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
         let listed = checksums::listed(&workbook.root)?.remove(&path);
         let is_changed = listed.is_some_and(|hash| !checksums::is_hash_of(&hash, &bytes));

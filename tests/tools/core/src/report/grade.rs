@@ -2,6 +2,7 @@
 //! [`Report`]. The points come from this run. Saved progress only supplies the hints to deduct for.
 
 use crate::build::cargo::{Built, Package};
+use crate::build::crates;
 use crate::limits::Enforced;
 use crate::report::readable::wrap_to_terminal;
 use crate::report::seed_key::SeedKey;
@@ -158,9 +159,14 @@ fn grade_lab(
     key: &SeedKey,
 ) -> Result<LabResult, Error> {
     let violations = Violations::find(workbook, lab);
+    let mut rejected = violations.by_stage();
+    // In class the manifest is the instructor's, and the grader has added its own targets to it.
+    if std::env::var_os(ALL_STAGES_VAR).is_none() {
+        rejected.extend(crates::rejected_stages(workbook, lab)?);
+    }
     let settings = Settings {
         seed_key: key.value().map(str::to_string),
-        rejected: violations.by_stage(),
+        rejected,
         ..Settings::default()
     };
     let package = testing::package(workbook, lab, Side::Learner);

@@ -46,8 +46,8 @@ pub struct Settings {
     /// or the last one to finish.
     pub on_first_failure: Option<fn(&TestResult)>,
     pub filter: Filter,
-    /// The stages that break one of the [`crate::source::rules`], each with the reason. Their tests
-    /// fail without running.
+    /// The stages that break one of the [`crate::source::rules`] or have an added crate, each with
+    /// the reason. Their tests fail without running.
     pub rejected: BTreeMap<u32, String>,
 }
 
