@@ -55,8 +55,8 @@ pub fn texts(package: &Path) -> Sources {
     modules::compiled(with_unused_texts(package))
 }
 
-/// Like [`texts`], but with the files that no `mod` reaches. Use this to copy a lab, and never to
-/// search it.
+/// Like [`texts`], but with the files that no `mod` reaches. A search has to drop those first,
+/// with [`modules::compiled`].
 pub fn with_unused_texts(package: &Path) -> Sources {
     read(package)
         .unwrap_or_default()

@@ -72,7 +72,7 @@ impl<'a> Violations<'a> {
         Violations {
             lab,
             dir: workbook.display_path(&dir),
-            found: search(learner_sources::texts(&dir)),
+            found: search(learner_sources::with_unused_texts(&dir)),
         }
     }
 
@@ -120,9 +120,7 @@ impl<'a> Violations<'a> {
         let owners: Vec<u32> = owners.map(Stage::number).collect();
 
         match owners.first() {
-            // An instructor's hidden tests run as a last stage, but each one counts for a real
-            // stage, and the grader rejects it along with that stage.
-            _ if stage.slug == "hidden" && violation.rule == Rule::RealClock => false,
+            _ if stage.allows_real_clocks && violation.rule == Rule::RealClock => false,
             None => true,
             Some(_) if self.lab.independent => owners.contains(&stage.number()),
             Some(first) if violation.rule == Rule::RealClock => *first <= stage.number(),
@@ -136,7 +134,7 @@ fn search(mut sources: Sources) -> Vec<Violation> {
     for text in sources.values_mut() {
         blank_out_tests(text);
     }
-    // This drops the files that only a test module declares.
+    // This drops the files that nothing declares, or only a test module.
     let sources = modules::compiled(sources);
 
     let mut found = Vec::new();

@@ -133,6 +133,9 @@ pub struct Stage {
     /// started in that release is graded without the stage.
     #[serde(default)]
     pub added_later: bool,
+    /// Whether the stage's tests run even if the code reads a real clock. Only the grader sets this.
+    #[serde(default)]
+    pub allows_real_clocks: bool,
     /// The scene that `cargo lab explore` opens after this stage was tested.
     pub scene: Option<String>,
     /// Whether the learner also writes tests, for [`OWN_TESTS_PERCENT`] of the points.

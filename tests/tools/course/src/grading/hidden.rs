@@ -134,7 +134,8 @@ impl HiddenTests {
         format!("s{}_hidden", HiddenTests::stage_number(lab))
     }
 
-    /// Returns the extra stage as text to append to `lab.toml`.
+    /// Returns the extra stage as text to append to `lab.toml`. It allows real clocks, because a
+    /// hidden test counts for another stage, and [`Self::conceal`] rejects it along with that one.
     pub fn stage_toml(&self, lab: &Lab) -> String {
         let points: Points = self.tests.iter().map(|row| row.points).sum();
         let features: Vec<&String> = lab
@@ -148,6 +149,7 @@ impl HiddenTests {
              slug = \"hidden\"\n\
              title = \"Hidden tests\"\n\
              points = {points}\n\
+             allows_real_clocks = true\n\
              features = {features:?}\n\
              hints = [\"\", \"\", \"\"]\n\
              tests = [\n",

@@ -96,7 +96,7 @@ impl Access {
         } else {
             // The source is `src/lib.rs`, in the lab or in a modified copy of it.
             let dir = source.ancestors().nth(2).map(PathBuf::from);
-            (Role::CompileLibrary, Vec::from_iter(dir))
+            (Role::CompileLibrary, dir.into_iter().collect())
         };
 
         let mut write = Vec::new();
