@@ -70,6 +70,7 @@ use crate::panics::Panic;
 use crate::runs::Failure;
 use crate::scenario::Scenario;
 use crate::time::{SimTime, micros};
+use crate::trace::Kind;
 use crate::world::cause::CauseKind;
 use crate::world::chaos::Chaos;
 use crate::world::clients::Process;
@@ -214,6 +215,16 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
+    #[cold]
+    fn stop_recording(&mut self) {
+        let note = "the run goes on, but it's too long to record the rest";
+        self.trace_event(0, Kind::Note, note.into());
+        self.core.net.full_recorder = self.core.net.recorder.take();
+        for host in &mut self.core.hosts {
+            host.machine.origins = None;
+        }
+    }
+
     fn recorder(&mut self) -> Option<&mut Recorder<N>> {
         self.core.net.recorder.as_deref_mut()
     }
@@ -308,6 +319,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
         if self.try_take_over() {
             return true;
+        }
+        if let Some(recorder) = self.recorder()
+            && recorder.lines.len() >= recorder.max_events
+        {
+            self.stop_recording();
         }
 
         let Some((at, event)) = self.core.net.queue.pop_until(until) else {

@@ -9,10 +9,8 @@ use challenges::own_consensus::Server;
 use node::{Addr, Node, OpId};
 use sim::judge::{Linearizable, Progress, Search, Service, Story, operations};
 use sim::linear::Model;
-use sim::scenario::Recording;
 #[allow(unused_imports)] // unless the learner has removed `Debug`
 use sim::scenario::WithoutDebug as _;
-use sim::trace::Trace;
 use sim::{
     After, Ask, Checker, Faults, Map, Retries, Scenario, SimTime, Step, Strike, Test, Turn,
     Violation, ms,
@@ -463,23 +461,16 @@ const HASTY: Range<u32> = READER + 1..READER + 112;
 fn with_hasty_clients<N: Store>() -> Scenario<N> {
     let add = |run: Scenario<N>, number| run.client(format!("hasty client {number}"), |_| None);
     let once = Retries { most: 1, ..Retries::new(Texts::is_try_again) };
-    Scenario { draw: Some(trim_livelock), ..HASTY.fold(with_prompted(3), add).retrying(once) }
-}
-
-/// Keeps only the start of a very long trace. A server that applied an overwritten entry may reject
-/// its leader's messages forever, and ten seconds of that don't fit into a test's limit on output.
-fn trim_livelock<N: Store>(recording: &Recording<'_, N>, trace: &mut Trace) {
-    const MAX_EVENTS: usize = 12_000;
-    if recording.focused {
-        trace.folded = trace.events.len().saturating_sub(MAX_EVENTS);
-        trace.events.truncate(MAX_EVENTS);
-    }
+    HASTY.fold(with_prompted(3), add).retrying(once)
 }
 
 /// Figure 8 of the Raft paper. A leader returns with a backlog from its earlier term, and is cut
 /// off while it copies that backlog to a voter. Part of the backlog is then on a majority, but a
 /// rival with a newer log can still overwrite it.
 fn old_backlog<N: Store>(story: &mut Story<N>, lengths: &[usize]) {
+    // A server that applied an overwritten entry may reject its leader's messages forever, and ten
+    // seconds of that don't fit into a test's limits on memory and output.
+    story.limit_trace(12_000);
     story.keep_messages();
     let servers = story.nodes();
     let leader = find_leader(story, &servers);

@@ -172,7 +172,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         failure: Option<&Failure>,
         kept: Vec<String>,
     ) -> Option<(Trace, Facts)> {
-        let recorder = self.core.net.recorder.take()?;
+        let net = &mut self.core.net;
+        let recorder = net.recorder.take().or(net.full_recorder.take())?;
         let scenario = &self.core.scenario;
         let violation = failure.map(|failure| (failure.at.as_micros(), &failure.violation));
         let keeps_all_events = scenario.detailed || scenario.draw.is_some();

@@ -129,6 +129,8 @@ pub(crate) struct Network<N: Node> {
     /// The hash of the run so far, if one was requested.
     pub(super) digest: Option<Digest>,
     pub(super) recorder: Option<Box<Recorder<N>>>,
+    /// Where the recorder goes once it has reached its limit.
+    pub(super) full_recorder: Option<Box<Recorder<N>>>,
     /// The first violation, which ends the run.
     pub(super) violation: Option<Violation>,
     pub(super) scripted: bool,
@@ -209,6 +211,7 @@ impl<N: Node> Network<N> {
             encode_buffer: Vec::new(),
             digest: None,
             recorder: None,
+            full_recorder: None,
             violation: None,
             scripted,
             last_message_id: 0,

@@ -19,6 +19,8 @@ pub(super) struct Recorder<N: Node> {
     show: Show<N>,
     fields: Option<fn(&N) -> String>,
     pub(super) lines: Lines,
+    /// Recording stops after the step that reaches this number of events.
+    pub(super) max_events: usize,
     /// If the scenario draws its own traces, the messages that aren't dull, in order of ID.
     pub(super) messages: Option<Vec<(u64, N::Msg)>>,
 }
@@ -50,6 +52,7 @@ impl<N: Node> Recorder<N> {
             show: scenario.show,
             fields: scenario.fields,
             lines: Lines::new(head, clients, scenario.detailed, scenario.takeover.clone()),
+            max_events: usize::MAX,
             messages: scenario.draw.map(|_| Vec::new()),
         }
     }

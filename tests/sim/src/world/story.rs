@@ -110,6 +110,14 @@ impl<N: Node> Story<N> {
         self.world.calls()
     }
 
+    /// Ends the run's trace after about `max_events`, while the run itself goes on. Use this if a
+    /// wrong node may send so many messages that the whole trace wouldn't fit into memory.
+    pub fn limit_trace(&mut self, max_events: usize) {
+        if let Some(recorder) = self.world.recorder() {
+            recorder.max_events = max_events;
+        }
+    }
+
     /// Starts a new episode, whose random numbers and fault keys don't depend on which branches the
     /// plot took earlier. Shrinking can then change one episode without disturbing the next.
     pub fn begin_episode(&mut self) {
@@ -215,5 +223,42 @@ impl<N: Node> Story<N> {
     fn next_fault_key(&mut self) -> FaultKey {
         self.fault_count += 1;
         FaultKey::node(FaultKind::Aimed, self.key.a, self.fault_count)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::example::{Highest, SERVER, Server, scenario};
+    use crate::judge::Linearizable;
+    use crate::runs::{RunSpec, run};
+    use crate::time::ms;
+
+    #[test]
+    fn a_run_goes_on_after_its_trace_is_full() {
+        fn forgets_late(story: &mut Story<Server>) {
+            story.limit_trace(10);
+            for _ in 0..100 {
+                story.ask(0, SERVER, &|_| 7);
+                story.wait(ms(1)..ms(2));
+            }
+            story.crash(&[SERVER]);
+            story.start(&[SERVER]);
+            story.ask(0, SERVER, &|_| 0);
+        }
+        let scenario = Scenario {
+            search: Some(Search::following(forgets_late, 1)),
+            detailed: true,
+            ..scenario()
+        };
+        let spec = RunSpec {
+            trace: true,
+            ..RunSpec::default()
+        };
+        let trace = run(&scenario, Linearizable(Highest), &spec).trace.unwrap();
+
+        assert!(trace.violation.is_some());
+        assert!(trace.events.len() < 20, "{}", trace.events.len());
+        assert!(trace.events.last().unwrap().m.contains("too long"));
     }
 }
