@@ -221,6 +221,7 @@ pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
     let patient = vary(large(&[with_hasty_clients()], vec![Faults::none()]));
     t.stories(&patient, (AtMostOnce, Linearizable(Texts), PATIENT), &[long], 300_000);
     t.stories(&vary(vec![with_prompted(5)]), PROMISES, &[old_acknowledgments], 150_000);
+    t.stories(&vary(vec![fast_and_drifting()]), PROMISES, &[early_successor], 200_000);
 }
 
 /// The fourth step.
@@ -412,7 +413,13 @@ fn find_leader<N: Store>(story: &mut Story<N>, servers: &[Addr]) -> Addr {
         if story.now() >= FAULTS_FOR {
             break;
         }
+        let earlier = story.calls().len();
         ask(story, READER, *server, 0.0);
+        // A leader that has a lease answers before we can start to wait.
+        let answer = story.calls().get(earlier).and_then(|call| call.answer());
+        if matches!(answer, Some(Ret::Value(_))) {
+            return *server;
+        }
         if let Some(leader) = wait_for_answer(story, servers, ms(25)) {
             return leader;
         }
@@ -620,4 +627,68 @@ fn elect<N: Store>(story: &mut Story<N>, candidate: Addr, voters: &[Addr]) {
     story.wait_for(ELECTION_TIME, &|story| {
         voters.iter().zip(&totals).all(|(voter, total)| sent(story, voter) >= *total)
     });
+}
+
+/// Returns three servers whose clocks drift. Every message takes the shortest time, because slower
+/// ones would make up for the drift.
+fn fast_and_drifting<N: Store>() -> Scenario<N> {
+    with_prompted(3).with_delay(ms(1)..ms(1)).with_faults(Faults { drift: 1.0, ..Faults::none() })
+}
+
+/// A leader is cut off, and a rival takes over as soon as the voter lets it. If the voter forgets
+/// the leader's lease in a restart, or its clock ends the lease first, the old leader still answers
+/// a read after the rival's first append.
+fn early_successor<N: Store>(story: &mut Story<N>) {
+    story.keep_messages();
+    let servers = story.nodes();
+    let leader = find_leader(story, &servers);
+    let [rival, voter] = without(&servers, &[leader])[..] else {
+        panic!("this story needs three servers");
+    };
+    story.wait(ms(10)..ms(60));
+
+    // The rival's timeout has to pass while the voter still renews the lease.
+    story.begin_episode();
+    story.separate(&[leader], &[rival]);
+    story.hold(&[rival], &[voter]);
+    wait_for_messages(story, rival, voter, 1);
+    let campaign = story.now();
+    // In some designs, only an operation renews the lease.
+    if story.draw().chance(0.5) {
+        find_leader(story, &[leader]);
+    }
+
+    story.begin_episode();
+    story.separate(&[leader], &[voter]);
+    if story.draw().chance(0.5) {
+        restart(story, &[voter]);
+    }
+    story.release();
+    append_when_elected(story, rival, voter, campaign);
+    ask(story, 2, leader, 0.0);
+    story.recover();
+}
+
+/// Redelivers the `candidate`'s messages to the `voter` every millisecond, starting with those sent
+/// at `since`, until an append at the candidate has its answer or those messages are too old.
+fn append_when_elected<N: Store>(
+    story: &mut Story<N>,
+    candidate: Addr,
+    voter: Addr,
+    since: Duration,
+) {
+    let mut has_appended = false;
+    while story.now() < FAULTS_FOR.min(since + MAX_DELAY) && !(has_appended && story.is_idle(0)) {
+        story.repeat(voter, since, 8);
+        if !has_appended {
+            // An early append would be retried at the other servers, so the reader asks first.
+            ask(story, READER, candidate, 0.0);
+            let read = story.calls().last().filter(|call| call.node == candidate);
+            has_appended = read.is_some_and(|call| call.answer() != Some(&Ret::TryAgain));
+            if has_appended {
+                ask(story, 0, candidate, 1.0);
+            }
+        }
+        story.wait_until(story.now() + ms(1));
+    }
 }
