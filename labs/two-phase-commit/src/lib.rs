@@ -77,9 +77,6 @@ pub use locks::Waiting;
 pub use participant::{Branch, Caller, Participant};
 pub use write_ahead_log::{BankRecord, CHECKPOINT_FILE, LOG_FILE};
 
-/// The route that's switched on. A server only opens data that the same route wrote.
-pub const ROUTE: &str = "guided";
-
 // route: end
 
 /* route: whole
@@ -87,8 +84,5 @@ pub const ROUTE: &str = "guided";
 mod whole;
 
 pub use whole::{CHECKPOINT_FILE, Coordinator, DECISION_FILE, EPOCH_FILE, LOG_FILE, Participant};
-
-/// The route that's switched on. A server only opens data that the same route wrote.
-pub const ROUTE: &str = "whole";
 
 route: end */

@@ -42,7 +42,7 @@ mod sql;
 mod transaction;
 mod value;
 
-pub use self::format::claim_directory;
+pub use self::format::{claim_directory, route};
 pub use self::net::{BankConfig, Server, run, serve};
 pub use self::node::Bank;
 

@@ -3,17 +3,26 @@
 //! They use the same file names, but each has its own format, and postcard can mistake one for the
 //! other. A directory of the whole route has an empty marker file. Any other is the guided route's.
 
-use dist_commit::ROUTE;
+use dist_commit::Participant;
 use node::shell::{ShellError, create_directory, sync_path};
 use std::fs::File;
 use std::path::Path;
 
 const MARKER: &str = "whole-route";
 
+/// Returns the route that we were compiled with, which is `guided` or `whole`.
+pub fn route() -> &'static str {
+    if std::any::type_name::<Participant>().contains("::whole::") {
+        "whole"
+    } else {
+        "guided"
+    }
+}
+
 /// Checks that `dir` is new or belongs to the route that we were compiled with, and marks a new
 /// one. The directory is new if it doesn't have `first_file`, which the caller creates afterward.
 pub fn claim_directory(dir: &Path, first_file: &str) -> Result<(), ShellError> {
-    claim_for(ROUTE, dir, first_file)
+    claim_for(route(), dir, first_file)
 }
 
 fn claim_for(route: &str, dir: &Path, first_file: &str) -> Result<(), ShellError> {

@@ -13,8 +13,8 @@
 //! A coordinator that lost its decisions could roll back half of a committed transaction. Empty
 //! marker files let us tell a lost file from one that was never created.
 
-use crate::bank::claim_directory;
-use dist_commit::{DECISION_FILE, EPOCH_FILE, ROUTE};
+use crate::bank::{claim_directory, route};
+use dist_commit::{DECISION_FILE, EPOCH_FILE};
 use node::Addr;
 use node::shell::{FolderLock, ShellError, create_directory, sync_path};
 use std::fs::{self, File};
@@ -144,7 +144,7 @@ fn find_missing_file(dir: &Path) -> Option<PathBuf> {
     // A learner may have chosen another name for the epoch file, so any other file counts. On the
     // whole route, the epoch may also be a record among the decisions.
     let mut files = fs::read_dir(&log).into_iter().flatten().flatten();
-    let has_epoch = (ROUTE == "whole" && has_decided)
+    let has_epoch = (route() == "whole" && has_decided)
         || files.any(|file| file.file_name() != DECISION_FILE && file.file_name() != "lock~");
 
     if !identity.exists() {
