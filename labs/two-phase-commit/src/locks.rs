@@ -61,8 +61,9 @@ impl Participant {
     ///   it out.
     /// - [`Timer::LockWait`] fires [`crate::ParticipantConfig::lock_patience`] after the work
     ///   *first* had to wait, even if the work was woken in between. For example, with a
-    ///   `lock_patience` of 100 ms, if the work starts waiting at 10 ms and has to wait again at 30
-    ///   ms, the timer fires at 110 ms.
+    ///   `lock_patience` of 100 ms, if the work starts waiting at 10 ms and still can't get that
+    ///   lock at 30 ms, the timer fires at 110 ms. Whether the time starts over when the work moves
+    ///   on to another lock is up to you.
     pub(crate) fn go_on(&mut self, cx: &mut Ctx<'_, Self>, work: Waiting) {
         todo!("task 4.3")
     }

@@ -13,6 +13,8 @@ use crate::write_ahead_log::{BankRecord, LOG_FILE};
 use node::{Addr, Ctx, OpId, append_record};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+#[allow(unused_imports, reason = "your code may name the type of a timeout")]
+use std::time::Duration;
 
 pub(crate) use crate::config::ParticipantConfig;
 

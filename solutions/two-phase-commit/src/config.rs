@@ -24,8 +24,8 @@ pub struct ParticipantConfig {
     pub serializable: bool,
     /// How long a transaction waits for a lock before it checks whether it should give up.
     pub lock_patience: Duration,
-    /// From stage 4 on: whether the bank votes [`Vote::ReadOnly`] on a transaction that hasn't
-    /// changed anything here. PostgreSQL doesn't have this vote.
+    /// From stage 4 on: whether the bank votes [`crate::Vote::ReadOnly`] on a transaction that
+    /// hasn't changed anything here. PostgreSQL doesn't have this vote.
     pub read_only_votes: bool,
 }
 

@@ -11,6 +11,8 @@ use crate::message::{Job, Msg, Request, Timer};
 use crate::names::{Decision, Gid, Outcome, Past, Vote};
 use node::{Addr, Ctx, OpId, append_record, load, save};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+#[allow(unused_imports, reason = "your code may name the type of a timeout")]
+use std::time::Duration;
 
 pub(crate) use crate::config::CoordinatorConfig;
 

@@ -27,7 +27,8 @@ impl Coordinator {
     /// as far as it had reached the disk.
     ///
     /// End records and `Past` records are only written from stage 3 on, but you have to read them
-    /// now. [`Coordinator::move_to_past`] is what happens to a transaction that has ended.
+    /// now. Only stage 3 tests that, so come back here if it finds `past` wrong after a restart.
+    /// [`Coordinator::move_to_past`] is what happens to a transaction that has ended.
     ///
     /// The log may not be intact:
     ///

@@ -101,8 +101,10 @@ impl Node for Coordinator {
             }
             Op::Begin => {
                 let gid = self.begin(cx, Transaction::default());
-                let limit = cx.cfg().patience.saturating_mul(ABANDONED_AFTER);
-                cx.set_timer(Timer::Undecided(gid), limit);
+                if cx.cfg().recovers {
+                    let limit = cx.cfg().patience.saturating_mul(ABANDONED_AFTER);
+                    cx.set_timer(Timer::Undecided(gid), limit);
+                }
                 cx.ret(id, Ret::Begun(gid));
             }
             Op::Commit(gid, participants) => match self.undecided.get_mut(&gid) {
