@@ -2,6 +2,7 @@
 
 mod crashes;
 mod first_steps;
+mod model;
 mod server;
 mod short_course;
 mod statements;
@@ -112,6 +113,7 @@ fn a_refused_statement_changes_nothing() {
         statements::accounts_are_opened_and_closed(t);
         statements::each_step_runs_once(t);
         statements::a_row_names_the_last_writer(t);
+        model::other_messages_are_ignored(t);
     });
 }
 
@@ -193,6 +195,7 @@ fn a_promise_keeps_its_locks() {
         crashes::an_abort_stays_an_abort(t);
         server::every_operation_gets_its_reply(t);
         server::a_transaction_sees_its_accounts(t);
+        server::a_label_changes_nothing_else(t);
     });
 }
 
@@ -247,6 +250,7 @@ fn an_acknowledged_commit_survives() {
         crashes::every_crash_of_a_history(t);
         crashes::a_short_log_stays_short(t);
         a_damaged_record_stops_the_bank(t, true);
+        model::every_restart_finds_the_same(t, 1 << 20);
     });
 }
 
@@ -359,6 +363,11 @@ fn a_checkpoint_loses_nothing_and_repeats_nothing() {
             );
             w.expect(last < first + 400, text);
         });
+        crashes::every_kind_of_record_counts(t);
+        crashes::a_damaged_checkpoint_in_the_log_stops_the_bank(t);
+        for log_limit in [0, 100, 200] {
+            model::every_restart_finds_the_same(t, log_limit);
+        }
     });
 }
 
@@ -384,6 +393,7 @@ fn a_no_leaves_nothing_behind() {
             commits(w, A, tx(3));
             holds(w, A, [90, 101], "after two commits");
         });
+        model::every_request_follows_the_rules(t);
     });
 }
 
@@ -480,6 +490,7 @@ fn a_participant_forces_few_writes() {
             holds(w, A, [80, 100], "after two commits, a no vote and an abort");
         });
         statements::a_second_vote_is_the_first(t);
+        model::no_request_syncs_too_often(t);
     });
 }
 

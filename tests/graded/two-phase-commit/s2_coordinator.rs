@@ -10,6 +10,7 @@ mod clients;
 mod crashes;
 mod first_steps;
 mod short_course;
+mod states;
 mod votes;
 
 use crate::support::*;
@@ -140,6 +141,7 @@ fn every_participant_has_a_vote() {
             );
         });
         clients::each_job_runs_once(t);
+        clients::no_copy_passes_for_another_reply(t);
     });
 }
 
@@ -220,6 +222,7 @@ fn a_missing_vote_is_a_no() {
 
         votes::the_votes_have_their_own_time(t);
         clients::lost_work_times_out(t);
+        states::replies_do_not_extend_the_time(t);
     });
 }
 
@@ -304,6 +307,8 @@ fn a_decision_is_final() {
         });
         clients::an_abort_only_ends_what_is_undecided(t);
         clients::half_of_a_run_is_not_committed(t);
+        states::only_an_open_transaction_is_committed(t);
+        states::every_abort_is_complete(t);
     });
 }
 
@@ -315,6 +320,8 @@ fn a_restart_reads_every_decision() {
         crashes::every_state_has_its_outcome(t);
         crashes::an_empty_log_is_a_first_start(t);
         clients::a_lost_transaction_is_not_committed(t);
+        states::a_transaction_is_listed_from_its_start(t);
+        states::each_request_is_sent_once(t);
     });
 }
 
@@ -347,6 +354,9 @@ fn a_reader_needs_no_decision() {
                 0,
                 "forced writes for a commit that no participant needs to be told about",
             );
+            let text =
+                "no participant needs to hear this commit, so it shouldn't be in `committed`";
+            w.expect(!unfinished(w).contains(&gid), text);
         });
 
         crashes::a_commit_of_one_writer_is_durable(t);

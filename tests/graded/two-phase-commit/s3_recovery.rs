@@ -121,6 +121,8 @@ fn an_unprepared_transaction_is_given_up() {
         inquiries::what_was_given_up_gets_a_no(t);
         late_requests::ended_work_does_not_start_again(t);
         late_requests::a_commit_is_only_confirmed_if_it_happened(t);
+        late_requests::every_end_is_remembered(t);
+        late_requests::what_was_dropped_proves_nothing(t);
     });
 }
 
@@ -156,6 +158,7 @@ fn a_commit_is_remembered_until_the_last_acknowledgement() {
             });
         }
         forgetting::a_commit_is_repeated_until_it_is_acknowledged(t);
+        forgetting::a_busy_coordinator_repeats_every_commit(t);
     });
 }
 
@@ -226,6 +229,8 @@ fn a_crashed_coordinator_presumes_abort() {
             w.run_for(MOMENT);
         });
         inquiries::inquiries_do_not_keep_a_bank_from_asking(t);
+        inquiries::only_its_own_requests_end_a_silence(t);
+        inquiries::a_bank_keeps_asking(t);
     });
 }
 
@@ -498,6 +503,7 @@ fn a_shorter_log_says_the_same() {
             );
         });
         forgetting::a_shorter_log_keeps_the_epoch(t);
+        forgetting::every_restart_finds_the_same_past(t);
     });
 }
 

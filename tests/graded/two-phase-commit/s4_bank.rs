@@ -3,6 +3,7 @@
 
 mod conflicts;
 mod first_steps;
+mod model;
 mod waiting;
 
 use crate::support::*;
@@ -327,6 +328,8 @@ fn the_oldest_is_never_refused() {
         waiting::a_deadlock_can_form_during_a_wait(t);
         waiting::a_late_timer_ends_nothing(t);
         waiting::every_circle_is_broken(t);
+        waiting::each_step_has_its_own_patience(t);
+        model::no_cycle_remains(t);
     });
 }
 
@@ -372,6 +375,8 @@ fn nobody_waits_because_others_keep_coming() {
         waiting::refusals_follow_each_other(t);
         waiting::half_done_work_is_not_committed(t);
         waiting::abandoned_work_frees_its_locks(t);
+        waiting::an_operation_wakes_the_others(t);
+        model::work_waits_exactly_as_long_as_it_must(t);
     });
 }
 

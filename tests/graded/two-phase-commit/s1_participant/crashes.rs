@@ -150,3 +150,54 @@ pub fn a_short_log_stays_short(t: &mut Test) {
         holds(w, A, [120, 100], "after 20 commits");
     });
 }
+
+/// Checks that the log gets shortened however the transactions end, and however often the bank
+/// restarts.
+pub fn every_kind_of_record_counts(t: &mut Test) {
+    const LOG_LIMIT: usize = 200;
+    let [commit, abort] = [Decision::Commit, Decision::Abort].map(Request::Finish);
+    for requests in [vec![commit], vec![prepare(), abort]] {
+        for restart in [false, true] {
+            t.script(&configured(|cfg| cfg.log_limit = LOG_LIMIT as u64), (), |w| {
+                let mut lens = Vec::new();
+                for n in 1..=30 {
+                    does(w, tx(n), 1, &[add(A, 1)]);
+                    for request in &requests {
+                        ask(w, A, tx(n), request.clone());
+                        lens.push(w.file(A, LOG_FILE).map_or(0, |bytes| bytes.len()));
+                    }
+                    if restart {
+                        w.crash_keeping(A, |_| Kept::ALL);
+                        w.restart(A);
+                        for undone in promises(w, A) {
+                            aborts(w, A, undone);
+                        }
+                    }
+                }
+                let last = lens[lens.len() - 1];
+                let text = format!(
+                    "the log grew to {last} bytes without a checkpoint, but `log_limit` is \
+                     {LOG_LIMIT}. Every record counts, including those from before a restart"
+                );
+                w.expect(last <= LOG_LIMIT || !lens.is_sorted(), text);
+            });
+        }
+    }
+}
+
+/// Checks that a checkpoint that's part of the log doesn't pass for a torn record if it's damaged.
+pub fn a_damaged_checkpoint_in_the_log_stops_the_bank(t: &mut Test) {
+    t.script(&configured(|cfg| cfg.log_limit = 0), (), |w| {
+        does(w, tx(1), 1, &[add(A, -10)]);
+        commits(w, A, tx(1));
+        w.crash(A);
+        if w.file(A, LOG_FILE).is_some_and(|bytes| bytes.len() > 10) {
+            w.damage(A, LOG_FILE, |bytes| bytes[10] ^= 0x10);
+            w.restart(A);
+            let has_stopped = w.stopped(A).is_some_and(|said| said.starts_with("broken disk:"));
+            let text = "the log's first record was damaged after a checkpoint, so the bank should \
+                        stop with `broken disk: …`";
+            w.expect(has_stopped, text);
+        }
+    });
+}

@@ -2,8 +2,8 @@
 
 use super::{always, commits_with_client};
 use crate::support::*;
-use dist_commit::{Action, CoordinatorConfig, Op, Outcome, Ret, Vote};
-use sim::{Test, ms};
+use dist_commit::{Action, Cast, CoordinatorConfig, Msg, Op, Outcome, Request, Ret, Vote};
+use sim::{Script, Test, ms};
 use std::collections::BTreeSet;
 
 /// Runs several jobs at the same bank while a reply arrives twice, and then no jobs at all.
@@ -100,4 +100,39 @@ pub fn a_lost_transaction_is_not_committed(t: &mut Test) {
         let text = "a transaction that began before a restart counts as aborted, but `Op::Commit`";
         w.expect(is_true, format!("{text} returned {answer:?}"));
     });
+}
+
+/// Duplicates each reply of a transaction in turn, so that the copy arrives during each later job
+/// and during the vote.
+pub fn no_copy_passes_for_another_reply(t: &mut Test) {
+    let banks = [A, B, B, A, C];
+    for (job, later) in (0..banks.len()).flat_map(|job| [1, 3, 5, 7].map(|later| (job, later))) {
+        t.script(&coordinated(2, &[A, B, C]), (), |w| {
+            let id = w.op(COORDINATOR, Op::Run(banks.map(|bank| add(bank, 1)).to_vec()));
+            let is_work = |msg: &Msg| matches!(msg, Msg::Request(_, Request::Work { .. }));
+            let is_sent = |w: &Script<Cast>| count(w, &[A, B, C], is_work) > job;
+            w.run_until(MOMENT, is_sent);
+            let text = "the coordinator should send one job at a time. Jobs sent so far";
+            w.expect_eq(count(w, &[A, B, C], is_work), job + 1, text);
+            w.duplicate_next(banks[job], COORDINATOR, ms(later));
+            w.run_for(MOMENT);
+
+            let rows = match w.answer(id) {
+                Some(Ret::Committed { rows, .. }) => {
+                    rows.iter().map(|(bank, row)| (letter(*bank), row.balance)).collect()
+                }
+                _ => Vec::new(),
+            };
+            let wanted = banks.iter().zip([101, 101, 102, 102, 101]);
+            let wanted: Vec<_> = wanted.map(|(bank, sum)| (letter(*bank), Some(sum))).collect();
+            let when = format!("the reply to job {} arrived twice", job + 1);
+            let text = "`Rows` only count if they're from the bank and the step whose turn it is";
+            w.expect_eq(rows, wanted, format!("{when}, and {text}. The rows in `Committed`"));
+            w.expect_eq(
+                count(w, &[A, B, C], is_prepare),
+                3,
+                format!("{when}. Requests to prepare"),
+            );
+        });
+    }
 }

@@ -96,7 +96,11 @@ pub fn a_torn_record_is_removed(t: &mut Test) {
             commits.push(succeeds(w, transfer(A, B, 10), "both banks can commit"));
             restarts(w, COORDINATOR);
             let text = "another commit was written after them. `committed` after a restart";
-            w.expect_eq(unfinished(w), commits, format!("{when}, and {text}"));
+            w.expect_eq(unfinished(w), commits.clone(), format!("{when}, and {text}"));
+
+            let epochs = [lost.epoch, commits[earlier].epoch, begins(w).epoch];
+            let text = format!("{when}. Each start needs a higher epoch, but they were {epochs:?}");
+            w.expect(epochs.is_sorted_by(|a, b| a < b), text);
         });
     }
 }

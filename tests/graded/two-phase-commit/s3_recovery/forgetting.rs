@@ -3,7 +3,8 @@
 use super::restarts_with_all;
 use crate::support::*;
 use dist_commit::{
-    Cast, CastConfig, CoordinatorConfig, Decision, Gid, Msg, Op, Outcome, Reply, Vote,
+    Cast, CastConfig, CoordinatorConfig, Decision, Gid, Msg, Op, Outcome, Past, Reply, Request,
+    Vote,
 };
 use sim::disk::Kept;
 use sim::{Scenario, Script, Test, ms};
@@ -160,6 +161,8 @@ pub fn a_crash_keeps_a_part_of_the_shorter_log(t: &mut Test) {
                 .map(|commit| commit.gid)
                 .collect();
             w.expect_eq(open, vec![first, third], format!("{when}: commits that are still open"));
+            let is_new = see_coordinator(w).epoch > third.epoch;
+            w.expect(is_new, format!("{when}, and the restart still needs a higher epoch"));
         });
     }
 }
@@ -213,4 +216,116 @@ pub fn a_shorter_log_keeps_the_epoch(t: &mut Test) {
             restarts(w, COORDINATOR);
         }
     });
+}
+
+/// Withholds the acknowledgments of two commits while other transactions keep committing, through
+/// two restarts. Then does it all again, after the coordinator has had nothing to resend.
+pub fn a_busy_coordinator_repeats_every_commit(t: &mut Test) {
+    let repeat_every = CoordinatorConfig::of_stage(3).repeat_every;
+    let sent = |w: &Script<Cast>, to, gid| {
+        w.count_sent(COORDINATOR, to, |msg| {
+            *msg == Msg::Request(gid, Request::Finish(Decision::Commit))
+        })
+    };
+    t.script(&coordinated(3, &[A]), (), |w| {
+        // Any `Finished` is an acknowledgment.
+        for end in [Decision::Commit, Decision::Abort] {
+            let gids = [(); 2].map(|()| committed_without_the_client(w));
+            for restart in [false, false, true, false, true, false] {
+                if restart {
+                    restarts(w, COORDINATOR);
+                }
+                // After a restart, A may have to acknowledge the commits again.
+                w.run_for(if restart { repeat_every + ms(5) } else { ms(5) });
+                let before = gids.map(|gid| (sent(w, CLIENT, gid), sent(w, A, gid)));
+                for _ in 0..5 {
+                    w.op(COORDINATOR, Op::Run(vec![add(A, 1)]));
+                    w.run_for(repeat_every / 5 + ms(1));
+                }
+                for (gid, (to_client, to_a)) in gids.into_iter().zip(before) {
+                    let resent = sent(w, CLIENT, gid) - to_client;
+                    let text = format!(
+                        "the commit of {gid} should be resent every `repeat_every`, however many \
+                         others commit meanwhile, but in that time it was resent {resent} times"
+                    );
+                    w.expect((1..=2).contains(&resent), text);
+                    let text = format!("A has acknowledged the commit of {gid}. Resends to A");
+                    w.expect_eq(sent(w, A, gid) - to_a, 0, text);
+                }
+            }
+
+            for gid in gids {
+                w.op(CLIENT, Op::Say(COORDINATOR, Msg::Reply(gid, Reply::Finished(end))));
+            }
+            w.run_for(repeat_every * 3);
+            let text = format!("the last participant replied `Finished({end:?})`. `committed`");
+            w.expect_eq(unfinished(w), vec![], text);
+        }
+    });
+}
+
+/// Mixes commits, aborts, late acknowledgments and restarts, and then asks about every transaction.
+pub fn every_restart_finds_the_same_past(t: &mut Test) {
+    const REMEMBER: usize = 2;
+    for (seed, log_limit) in (0..12).zip([0, 60, 150, 1 << 20].into_iter().cycle()) {
+        let repeat_every = CoordinatorConfig::of_stage(3).repeat_every;
+        let scene = remembering(REMEMBER, log_limit).configured(|_, cfg| {
+            if let CastConfig::Coordinator(cfg) = cfg {
+                cfg.repeat_every = repeat_every;
+            }
+        });
+        t.script(&scene, (), |w| {
+            let mut dice = Dice::new(seed);
+            let mut waiting = vec![committed_without_the_client(w)];
+            let (mut committed, mut aborted) = (waiting.clone(), Vec::new());
+            let mut past = Past::default();
+            for _ in 0..14 {
+                match dice.below(5) {
+                    0 => {
+                        let open = begins(w);
+                        aborted.push(open);
+                        restarts_with_all(w);
+                        // A may have to acknowledge the open commits again.
+                        w.run_for(repeat_every + ms(5));
+                        let text = format!("the coordinator began {open} and restarted");
+                        let is_new = see_coordinator(w).epoch > open.epoch;
+                        w.expect(is_new, format!("{text}, so it needs a higher epoch"));
+                    }
+                    1 | 2 if !waiting.is_empty() => {
+                        let gid = waiting.remove(dice.below(waiting.len()));
+                        acknowledges(w, gid);
+                        past.add(gid, REMEMBER);
+                    }
+                    _ => {
+                        let gid = committed_without_the_client(w);
+                        waiting.push(gid);
+                        committed.push(gid);
+                    }
+                }
+                w.expect_eq(unfinished(w), waiting.clone(), "unacknowledged commits: `committed`");
+                let text = "`past` should have the newest `remember` commits that ended. `past`";
+                w.expect_eq(see_coordinator(w).past, Vec::from_iter(past.committed.clone()), text);
+            }
+
+            for gid in committed.iter().chain(&aborted).copied() {
+                let is_kept = waiting.contains(&gid) || past.committed.contains(&gid);
+                let may_be_dropped = !is_kept && Some(gid) <= past.dropped;
+                let truth =
+                    if aborted.contains(&gid) { Outcome::Aborted } else { Outcome::Committed };
+                for op in [Op::Outcome(gid), Op::Abort(gid), Op::Commit(gid, BTreeSet::from([A]))] {
+                    let text = format!("{gid} was {truth:?}, and `past` is {past:?}, but {op:?}");
+                    let said = result_of(w, op);
+                    let is_true =
+                        said == Some(truth) || may_be_dropped && said == Some(Outcome::Unknown);
+                    w.expect(is_true, format!("{text} said {said:?}"));
+                }
+            }
+            for gid in aborted {
+                let said = inquires(w, COORDINATOR, gid);
+                let text = "for a bank, an unknown transaction is aborted, however old it is. The \
+                            coordinator's reply to an inquiry";
+                w.expect_eq(said, Some(Decision::Abort), text);
+            }
+        });
+    }
 }

@@ -1,21 +1,9 @@
 //! Stage 3: tests which nodes a bank in doubt asks, and how they respond in each state.
 
-use super::{always, questions};
+use super::{always, questions, silence};
 use crate::support::*;
-use dist_commit::{Action, Cast, CastConfig, Decision, Gid, Msg, Op, Reply, Request, Ret, Vote};
-use node::Addr;
+use dist_commit::{Action, Cast, CastConfig, Decision, Gid, Msg, Op, Reply, Vote};
 use sim::{Script, Test, ms};
-
-/// Has the client ask `node` how `gid` ended, and returns the decision, if it gets one.
-#[track_caller]
-fn inquires(w: &mut Script<Cast>, node: Addr, gid: Gid) -> Option<Decision> {
-    let id = w.op(CLIENT, Op::Ask(node, Msg::Inquiry(gid)));
-    w.run_for(ms(5));
-    match w.answer(id) {
-        Some(Ret::Heard(Msg::Request(_, Request::Finish(decision)))) => Some(*decision),
-        _ => None,
-    }
-}
 
 /// A bank in doubt restarts, from its log or from its checkpoint. Only one of the two other banks
 /// can be reached.
@@ -94,7 +82,7 @@ pub fn what_was_given_up_gets_a_no(t: &mut Test) {
     t.script(&coordinated(3, &[A]), (), |w| {
         does(w, tx(1), 1, &[add(A, -10)]);
         does(w, tx(2), 1, &[on(A, 1, Action::Read)]);
-        w.run_for(super::silence() + ms(5));
+        w.run_for(silence() + ms(5));
         for n in [1, 2] {
             votes(w, A, tx(n), Vote::No);
         }
@@ -162,4 +150,73 @@ pub fn inquiries_do_not_keep_a_bank_from_asking(t: &mut Test) {
         let text = "A can reach the coordinator, so it should ask, however often B asks A";
         w.expect(is_free(w, A), text);
     });
+}
+
+/// Checks that each request for a transaction starts its `silence` over, but no other does.
+pub fn only_its_own_requests_end_a_silence(t: &mut Test) {
+    let read = |step| work(step, &[on(A, 0, Action::Read)]);
+    let cases = [
+        vec![read(1), read(2), read(2)],
+        vec![work(1, &[])],
+        vec![read(1), prepare(), prepare(), read(2)],
+    ];
+    for requests in cases {
+        t.script(&coordinated(3, &[A]).success(has_rows), (), |w| {
+            let has_acted = |w: &Script<Cast>| {
+                let is_open = see_bank(w, A).branches.iter().any(|branch| branch.gid == tx(1));
+                !is_open || w.count_sent(A, CLIENT, |msg| *msg == Msg::Inquiry(tx(1))) > 0
+            };
+            for (n, request) in (2..).zip(&requests) {
+                ask(w, A, tx(1), request.clone());
+                w.run_for(silence() / 2);
+                does(w, tx(n), 1, &[on(A, 1, Action::Read)]);
+                w.run_for(silence() / 2 - ms(20));
+                let text = "each request for a transaction starts its `silence` over, but the bank \
+                            gave up or asked too early after";
+                w.expect(!has_acted(w), format!("{text} {request:?}"));
+            }
+            w.run_for(ms(20));
+            let text = "there was no request for a transaction for `silence`, so the bank should \
+                        abort it or ask about it, however busy it is with others";
+            w.expect(has_acted(w), text);
+        });
+    }
+}
+
+/// Leaves a bank in doubt about two transactions, through two restarts. It has to ask the
+/// coordinator that's named in their IDs, which isn't the node that sent the requests.
+pub fn a_bank_keeps_asking(t: &mut Test) {
+    for (recovers, log_limit) in [(true, 1 << 20), (true, 0), (false, 1 << 20)] {
+        let scene = coordinated(3, &[A]).configured(|_, cfg| {
+            if let CastConfig::Participant(cfg) = cfg {
+                (cfg.recovers, cfg.log_limit) = (recovers, log_limit);
+            }
+        });
+        t.script(&scene, (), |w| {
+            w.crash(COORDINATOR);
+            let gids = [1, 2].map(|n| Gid { coordinator: COORDINATOR, ..tx(n) });
+            for (gid, action) in gids.into_iter().zip([Action::Add(1), Action::Read]) {
+                does(w, gid, 1, &[on(A, 0, action)]);
+                votes(w, A, gid, Vote::Yes);
+            }
+            for starts in 1..=3 {
+                for _ in 0..3 {
+                    let count = |w: &Script<Cast>, gid| {
+                        w.count_sent(A, COORDINATOR, |msg| *msg == Msg::Inquiry(gid))
+                    };
+                    let before = gids.map(|gid| count(w, gid));
+                    w.run_for(silence() + ms(5));
+                    for (gid, before) in gids.into_iter().zip(before) {
+                        let text = format!(
+                            "a bank in doubt asks `gid.coordinator` after each `silence`, if \
+                             `recovers` is on. It's {recovers}, and this is start {starts}. \
+                             Whether the bank asked about {gid}"
+                        );
+                        w.expect_eq(count(w, gid) > before, recovers, text);
+                    }
+                }
+                restarts(w, A);
+            }
+        });
+    }
 }

@@ -121,6 +121,10 @@ pub fn only_a_known_reader_votes_read_only(t: &mut Test) {
             let before = w.file(A, LOG_FILE);
             votes(w, A, tx(n), Vote::ReadOnly);
             w.expect(w.file(A, LOG_FILE) == before, "a read-only vote shouldn't write anything");
+            let said = inquires(w, A, tx(n));
+            let text =
+                "a bank that voted `ReadOnly` doesn't know the decision. Its reply to an inquiry";
+            w.expect_eq(said, None, text);
             votes(w, A, tx(n), Vote::No);
         }
         does(w, tx(4), 1, &[add(A, -10)]);
@@ -147,5 +151,8 @@ pub fn a_reader_can_be_prepared(t: &mut Test) {
             Some(Reply::Vote(Vote::Yes)),
             "`read_only_votes` is off. A reader's vote",
         );
+        restarts(w, A);
+        let reads: Vec<_> = see_bank(w, A).branches.into_iter().flat_map(|b| b.reads).collect();
+        w.expect_eq(reads, vec![Account::from("a1")], "a prepared reader's locks after a restart");
     });
 }

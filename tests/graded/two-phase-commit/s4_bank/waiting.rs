@@ -2,7 +2,10 @@
 //! deadlocks among several transactions.
 
 use crate::support::*;
-use dist_commit::{Action, Cast, Decision, Gid, Job, Msg, Refused, Reply, Request, Vote};
+use dist_commit::{
+    Action, Cast, CastConfig, Decision, Gid, Job, Msg, Op, ParticipantConfig, Refused, Reply,
+    Request, Vote,
+};
 use node::OpId;
 use sim::{Script, Test, ms};
 
@@ -139,18 +142,61 @@ pub fn a_busy_bank_breaks_a_deadlock(t: &mut Test) {
         }
         waits(w, tx(1), 2, &[on_account(2, Action::Add(1))]);
         let younger = waits(w, tx(2), 2, &[on_account(1, Action::Add(1))]);
-        w.run_for(patience - ms(10));
-        let text = "the work hasn't waited for `lock_patience` yet. Its reply";
-        w.expect_eq(heard(w, younger), None, text);
-
-        for n in 3..33 {
-            does(w, tx(n), 1, &[on_account(0, Action::Add(1))]);
-            commits(w, A, tx(n));
+        // Each round takes 10 ms.
+        let rounds = patience.as_millis() as u32 / 10;
+        for round in 1..=rounds * 3 / 2 {
+            w.op(
+                CLIENT,
+                Op::Say(A, Msg::Request(tx(2), work(2, &[on_account(1, Action::Add(1))]))),
+            );
+            does(w, tx(2 + round), 1, &[on_account(0, Action::Add(1))]);
+            commits(w, A, tx(2 + round));
+            if round < rounds {
+                let text = "the work hasn't waited for `lock_patience` yet. Its reply";
+                w.expect_eq(heard(w, younger), None, text);
+            }
         }
-        let text = "two transactions have been deadlocked for four times `lock_patience`, while \
-                    others kept the bank busy. The younger one's reply";
+        let text = "two transactions have been deadlocked for 1.5 times `lock_patience`, while \
+                    other requests and copies kept the bank busy. The younger one's reply";
         w.expect_eq(heard(w, younger), Some(Reply::Refused(Refused::Deadlock)), text);
     });
+}
+
+/// Checks that an earlier step's wait neither shortens nor lengthens the next one's, and that the
+/// work that gives up makes way without any further request.
+pub fn each_step_has_its_own_patience(t: &mut Test) {
+    let patience = bank_config(4, A).lock_patience;
+    // `bank-server` has to break deadlocks without `recovers`.
+    for recovers in [true, false] {
+        let scene = wide(locking()).configured(|_, cfg| {
+            if let CastConfig::Participant(cfg) = cfg {
+                cfg.recovers = recovers;
+            }
+        });
+        t.script(&scene, (), |w| {
+            let change = |n| [on_account(n, Action::Add(1))];
+            for n in [1, 3] {
+                does(w, tx(n), 1, &change(n));
+            }
+            waits(w, tx(2), 1, &change(3));
+            w.run_for(patience / 2);
+            commits(w, A, tx(3));
+
+            let older = waits(w, tx(1), 2, &change(3));
+            let younger = waits(w, tx(2), 2, &change(1));
+            w.run_for(patience - ms(10));
+            let text =
+                "the transaction's second step hasn't waited for `lock_patience` yet. Its reply";
+            w.expect_eq(heard(w, younger), None, text);
+
+            one_gives_up(w, &[(tx(1), older), (tx(2), younger)], "(one of them has waited before)");
+            let text = "the younger one gave up, so the older one should get its lock and its rows";
+            w.expect(matches!(heard(w, older), Some(Reply::Rows { .. })), text);
+            if recovers {
+                refuses(w, tx(2), 1, &change(5), Refused::Lost);
+            }
+        });
+    }
 }
 
 /// Checks work that rightly keeps waiting for a younger transaction, and then runs into an older one.
@@ -181,6 +227,9 @@ pub fn half_done_work_is_not_committed(t: &mut Test) {
             let when = format!("a transfer had done half of its work when {request:?} arrived");
             let is_yes = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Vote(Vote::Yes)));
             w.expect_eq(w.count_sent(A, CLIENT, is_yes), 0, format!("{when}. Yes votes"));
+            let confirmation = Msg::Reply(tx(1), Reply::Finished(Decision::Commit));
+            let confirmed = w.count_sent(A, CLIENT, |msg| *msg == confirmation);
+            w.expect_eq(confirmed, 0, format!("{when}. Replies that say that it's committed"));
 
             commits(w, A, tx(2));
             if matches!(request, Request::Work { .. }) {
@@ -199,12 +248,14 @@ pub fn abandoned_work_frees_its_locks(t: &mut Test) {
     t.script(&coordinated(4, &[A]), Promise::default(), |w| {
         does(w, tx(2), 1, &[add(A, -10)]);
         votes(w, A, tx(2), Vote::Yes);
-        waits(w, tx(1), 1, &jobs);
-        w.run_for(ms(1_000));
+        let abandoned = waits(w, tx(1), 1, &jobs);
+        w.run_for(bank_config(4, A).silence * 3 / 2);
         let bank = see_bank(w, A);
         let is_left = bank.branches.iter().any(|branch| branch.gid == tx(1));
         let text = "the bank should give up on waiting work after `silence` too";
         w.expect(!is_left && bank.waiting.is_empty(), text);
+        let text = "the reply to waiting work that the bank gave up on";
+        w.expect_eq(heard(w, abandoned), Some(Reply::Refused(Refused::Lost)), text);
     });
 
     let mut served = Served::boot(bank_config(4, A));
@@ -218,11 +269,32 @@ pub fn abandoned_work_frees_its_locks(t: &mut Test) {
     t.check(goes_on, format!("{text}. The replies were {replies:?}"));
 }
 
+/// Checks that work from `on_op` waits and continues like any other, and that canceling an
+/// operation that has its reply changes nothing.
+pub fn an_operation_wakes_the_others(t: &mut Test) {
+    for decision in [Decision::Commit, Decision::Abort] {
+        let mut served = Served::boot(ParticipantConfig { recovers: false, ..bank_config(4, A) });
+        served.op(1, tx(1), work(1, &[add(A, -10)]));
+        served.op(2, tx(2), work(1, &[on(A, 1, Action::Add(1))]));
+        let mut replies = served.op(3, tx(2), work(2, &[add(A, -10)]));
+        replies.extend(served.cancel(1));
+        replies.extend(served.cancel(2));
+        let text = "work waits for a lock, and two operations that are done get canceled. Replies";
+        t.check_eq(replies, vec![], text);
+
+        let replies = served.op(4, tx(1), Request::Finish(decision));
+        let goes_on = replies.iter().any(|reply| matches!(reply, (3, Reply::Rows { .. })));
+        let text =
+            format!("`on_op` got the holder's {decision:?}, so the waiting work should go on");
+        t.check(goes_on, format!("{text}. The replies were {replies:?}"));
+    }
+}
+
 /// Expects at least one of the deadlocked transactions in `cycle` to give up and release its locks,
 /// but not the oldest.
 #[track_caller]
 fn one_gives_up(w: &mut Script<Cast>, cycle: &[(Gid, OpId)], how: &str) {
-    w.run_for(ms(1_000));
+    w.run_for(bank_config(4, A).lock_patience * 3 / 2);
 
     let refused = |id: OpId| heard(w, id) == Some(Reply::Refused(Refused::Deadlock));
     let victims: Vec<Gid> =
@@ -230,7 +302,8 @@ fn one_gives_up(w: &mut Script<Cast>, cycle: &[(Gid, OpId)], how: &str) {
     let all: Vec<Gid> = cycle.iter().map(|(gid, _)| *gid).collect();
     let is_valid =
         !victims.is_empty() && all.iter().min().is_some_and(|oldest| !victims.contains(oldest));
-    let expectation = "one of them should give up, but not the oldest. These gave up";
+    let expectation =
+        "one of them should give up within `lock_patience`, but not the oldest. These gave up";
     w.expect(
         is_valid,
         format!("{all:?} are waiting for each other {how}, so {expectation}: {victims:?}"),
@@ -245,7 +318,8 @@ fn one_gives_up(w: &mut Script<Cast>, cycle: &[(Gid, OpId)], how: &str) {
 }
 
 /// Checks a deadlock that goes through the wait queue, with the transactions' ages in every order.
-/// Then checks one over a shared lock, with transactions from the same epoch or different ones.
+/// Then checks one over a shared lock, with transactions from the same epoch or different ones, and
+/// one in which a prepared transaction shares that lock too.
 pub fn every_circle_is_broken(t: &mut Test) {
     let scene = wide(locking());
     let change = Action::Add(1);
@@ -275,6 +349,22 @@ pub fn every_circle_is_broken(t: &mut Test) {
                 (old, waits(w, old, 2, &[on_account(1, change)])),
             ];
             one_gives_up(w, &cycle, "(one of them is also waiting for a younger reader)");
+        });
+    }
+
+    for (prepared, is_first) in [(tx(1), true), (tx(1), false), (tx(4), true), (tx(4), false)] {
+        t.script(&scene, (), |w| {
+            let readers = if is_first { [prepared, tx(2)] } else { [tx(2), prepared] };
+            for reader in readers {
+                let own = on_account(10 + reader.seq, change);
+                does(w, reader, 1, &[on_account(0, Action::Share), own]);
+            }
+            votes(w, A, prepared, Vote::Yes);
+            let cycle = [
+                (tx(3), waits(w, tx(3), 1, &[on_account(1, change), on_account(0, change)])),
+                (tx(2), waits(w, tx(2), 2, &[on_account(1, change)])),
+            ];
+            one_gives_up(w, &cycle, "(one of them is also waiting for a prepared reader)");
         });
     }
 }

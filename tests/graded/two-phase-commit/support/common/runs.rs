@@ -1,4 +1,4 @@
-//! The clients of random runs.
+//! The clients of random runs, and dice for scripts that mix their requests.
 
 use super::{COORDINATOR, START, letter};
 use dist_commit::{Account, Action, Cast, CastConfig, Job, Op, Statement};
@@ -47,4 +47,23 @@ pub fn mover(
         let op = Op::Run(vec![job(1, -10), job(3, 10)]);
         Some(Ask { node: COORDINATOR, op, after: ms(20) })
     })
+}
+
+/// Makes choices that only depend on a seed, so that a script does the same in every run.
+pub struct Dice(u64);
+
+impl Dice {
+    pub fn new(seed: u64) -> Dice {
+        Dice(seed)
+    }
+
+    pub fn below(&mut self, limit: usize) -> usize {
+        // A linear congruential generator, whose low bits are too regular to use.
+        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+        (self.0 >> 33) as usize % limit
+    }
+
+    pub fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.below(choices.len())]
+    }
 }

@@ -1,6 +1,6 @@
 //! Runs a bank the way `bank-server` does, with operations instead of messages.
 
-use super::{A, moment};
+use super::{A, CLIENT, moment};
 use dist_commit::{Gid, Msg, Participant, ParticipantConfig, Reply, Request, Timer};
 use node::OpId;
 use node::driver::{self, Effect, Files, Input, Output};
@@ -30,13 +30,30 @@ impl Served {
         self.step(Input::Cancel(OpId::inner(number)))
     }
 
-    fn step(&mut self, input: Input<Msg, Timer, (Gid, Request)>) -> Vec<(u64, Reply)> {
+    /// Delivers a message from the client, and returns the first message that the bank sends.
+    pub fn message(&mut self, msg: Msg) -> Option<Msg> {
+        self.effects(Input::Message(CLIENT, msg)).into_iter().find_map(|effect| match effect {
+            Effect::Send { msg, .. } => Some(msg),
+            _ => None,
+        })
+    }
+
+    /// Boots the bank again, on everything that it has written.
+    pub fn restart(&mut self) {
+        self.bank = driver::boot(moment(A), &self.cfg, &mut self.files, &mut Output::default());
+    }
+
+    fn effects(&mut self, input: Input<Msg, Timer, (Gid, Request)>) -> Vec<Effect<Msg, Reply>> {
         let mut out = Output::default();
         driver::step(&mut self.bank, moment(A), &self.cfg, &mut self.files, input, &mut out);
+        out.effects
+    }
+
+    fn step(&mut self, input: Input<Msg, Timer, (Gid, Request)>) -> Vec<(u64, Reply)> {
         let reply = |effect| match effect {
             Effect::Ret { id, ret, .. } => Some((OpId::number(id), ret)),
             _ => None,
         };
-        out.effects.into_iter().filter_map(reply).collect()
+        self.effects(input).into_iter().filter_map(reply).collect()
     }
 }

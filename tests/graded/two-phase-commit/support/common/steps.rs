@@ -182,6 +182,30 @@ pub fn outcome(w: &mut Script<Cast>, gid: Gid) -> Outcome {
     }
 }
 
+/// Has the client ask `node` how `gid` ended, and returns the decision, if it gets one.
+#[track_caller]
+pub fn inquires(w: &mut Script<Cast>, node: Addr, gid: Gid) -> Option<Decision> {
+    let id = w.op(CLIENT, Op::Ask(node, Msg::Inquiry(gid)));
+    w.run_for(ms(5));
+    match w.answer(id) {
+        Some(Ret::Heard(Msg::Request(_, Request::Finish(decision)))) => Some(*decision),
+        _ => None,
+    }
+}
+
+/// Returns what an operation's result says about its transaction.
+#[track_caller]
+pub fn result_of(w: &mut Script<Cast>, op: Op) -> Option<Outcome> {
+    let id = w.op(COORDINATOR, op);
+    w.run_for(ms(5));
+    match w.answer(id)? {
+        Ret::Outcome(outcome) => Some(*outcome),
+        Ret::Committed { .. } => Some(Outcome::Committed),
+        Ret::Aborted { .. } => Some(Outcome::Aborted),
+        _ => None,
+    }
+}
+
 /// Returns true for a request to vote.
 pub fn is_prepare(msg: &Msg) -> bool {
     matches!(msg, Msg::Request(_, Request::Prepare { .. }))
@@ -197,9 +221,9 @@ pub fn is_of_commit(msg: &Msg) -> bool {
 }
 
 /// Counts the messages that match `which` between the coordinator and `banks`, in both directions.
-pub fn count(w: &Script<Cast>, banks: &[Addr], which: fn(&Msg) -> bool) -> usize {
+pub fn count(w: &Script<Cast>, banks: &[Addr], which: impl Fn(&Msg) -> bool) -> usize {
     let between = |bank: &Addr| {
-        w.count_sent(COORDINATOR, *bank, which) + w.count_sent(*bank, COORDINATOR, which)
+        w.count_sent(COORDINATOR, *bank, &which) + w.count_sent(*bank, COORDINATOR, &which)
     };
     banks.iter().map(between).sum()
 }

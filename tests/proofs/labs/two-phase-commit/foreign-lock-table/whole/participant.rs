@@ -99,6 +99,9 @@ pub struct Participant {
 // Requests, votes and decisions.
 impl Participant {
     fn handle(&mut self, cx: &mut Ctx<'_, Self>, caller: Caller, gid: Gid, request: Request) {
+        if !matches!(request, Request::Work { .. }) {
+            self.reject_waiting(cx, gid);
+        }
         match request {
             Request::Work { step, statements } => {
                 let work = Work {
@@ -279,6 +282,13 @@ impl Participant {
         })
     }
 
+    /// Answers the waiting work of a transaction that's about to end.
+    fn reject_waiting(&self, cx: &mut Ctx<'_, Self>, gid: Gid) {
+        if let Some(work) = self.branches.get(&gid).and_then(|b| b.waiting.as_ref()) {
+            work.caller.reply(cx, gid, Reply::Refused(Refused::Lost));
+        }
+    }
+
     fn refuse(&mut self, cx: &mut Ctx<'_, Self>, gid: Gid, caller: Caller, why: Refused) {
         self.end(cx, gid);
         caller.reply(cx, gid, Reply::Refused(why));
@@ -333,6 +343,7 @@ impl Participant {
     }
 
     fn on_silence(&mut self, cx: &mut Ctx<'_, Self>, gid: Gid) {
+        self.reject_waiting(cx, gid);
         match self.branches.get(&gid) {
             Some(branch) if branch.prepared => {
                 cx.send(gid.coordinator, Msg::Inquiry(gid));
@@ -346,6 +357,7 @@ impl Participant {
 
     /// Tells another bank the decision, if this one has proof of it.
     fn on_inquiry(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, gid: Gid) {
+        self.reject_waiting(cx, gid);
         let decision = match self.branches.get(&gid) {
             Some(branch) if !branch.prepared => {
                 self.abort(cx, gid);

@@ -143,7 +143,7 @@ impl Node for Coordinator {
             Msg::Reply(gid, Reply::Rows { step, rows }) => self.on_rows(cx, from, gid, step, rows),
             Msg::Reply(gid, Reply::Refused(why)) => self.on_refusal(cx, from, gid, why),
             Msg::Reply(gid, Reply::Vote(vote)) => self.on_vote(cx, from, gid, vote),
-            Msg::Reply(gid, Reply::Finished(Decision::Commit)) if cx.cfg().recovers => {
+            Msg::Reply(gid, Reply::Finished(_)) if cx.cfg().recovers => {
                 self.on_acknowledgment(cx, from, gid);
             }
             Msg::Inquiry(gid) if cx.cfg().recovers => self.on_inquiry(cx, from, gid),

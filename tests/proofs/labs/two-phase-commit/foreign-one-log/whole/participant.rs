@@ -222,6 +222,9 @@ impl Node for Participant {
 // Requests.
 impl Participant {
     fn handle(&mut self, cx: &mut Ctx<'_, Self>, caller: Caller, gid: Gid, request: Request) {
+        if !matches!(request, Request::Work { .. }) {
+            self.reject_waiting(cx, gid);
+        }
         match request {
             Request::Work { step, statements } => self.work(cx, caller, gid, step, statements),
             Request::Prepare { participants } => {
@@ -314,6 +317,14 @@ impl Participant {
         match self.branches.get(&gid).and_then(|b| b.writes.get(account)) {
             Some(own) => *own,
             None => self.accounts.balance(account),
+        }
+    }
+
+    /// Answers the waiting work of a transaction that's about to end.
+    fn reject_waiting(&self, cx: &mut Ctx<'_, Self>, gid: Gid) {
+        if let Some(place) = self.place_of(gid) {
+            let caller = self.queue[place].caller;
+            caller.reply(cx, gid, Reply::Refused(Refused::Lost));
         }
     }
 
@@ -474,6 +485,7 @@ impl Participant {
     }
 
     fn on_silence(&mut self, cx: &mut Ctx<'_, Self>, gid: Gid) {
+        self.reject_waiting(cx, gid);
         match self.branches.get(&gid).map(|branch| &branch.state) {
             Some(State::Prepared { participants }) => {
                 cx.send(gid.coordinator, Msg::Inquiry(gid));
@@ -486,6 +498,7 @@ impl Participant {
     }
 
     fn on_inquiry(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, gid: Gid) {
+        self.reject_waiting(cx, gid);
         let decision = match self.branches.get(&gid) {
             Some(branch) if branch.is_prepared() => return,
             Some(_) => {
