@@ -29,7 +29,7 @@
 
 mod connection;
 mod evaluate;
-mod format;
+pub(crate) mod format;
 mod net;
 mod node;
 mod plan;

@@ -17,3 +17,24 @@ pub mod bank;
 pub mod sql;
 pub mod tx;
 pub mod wire;
+
+// This test can't be in its module, because the other packages that compile it lack `tempfile`.
+#[cfg(test)]
+mod tests {
+    use crate::bank::format::claim_for;
+    use std::fs::File;
+
+    #[test]
+    fn a_directory_only_opens_on_the_route_that_wrote_it() {
+        for (route, other) in [("guided", "whole"), ("whole", "guided")] {
+            let dir = tempfile::tempdir().unwrap();
+            claim_for(route, dir.path(), "epoch").unwrap();
+            File::create(dir.path().join("epoch")).unwrap();
+
+            let err = claim_for(other, dir.path(), "epoch").unwrap_err();
+            let advice = format!("cargo lab route two-phase-commit {route}");
+            assert!(err.to_string().contains(&advice), "{err}");
+            claim_for(route, dir.path(), "epoch").unwrap();
+        }
+    }
+}

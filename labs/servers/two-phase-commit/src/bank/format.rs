@@ -25,7 +25,7 @@ pub fn claim_directory(dir: &Path, first_file: &str) -> Result<(), ShellError> {
     claim_for(route(), dir, first_file)
 }
 
-fn claim_for(route: &str, dir: &Path, first_file: &str) -> Result<(), ShellError> {
+pub(crate) fn claim_for(route: &str, dir: &Path, first_file: &str) -> Result<(), ShellError> {
     let marker = dir.join(MARKER);
     let owner = if marker.exists() {
         "whole"
@@ -47,23 +47,4 @@ fn claim_for(route: &str, dir: &Path, first_file: &str) -> Result<(), ShellError
          {owner}`, or choose another directory with --data"
     );
     Err(ShellError::Open(dir.to_path_buf(), reason))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_directory_only_opens_on_the_route_that_wrote_it() {
-        for (route, other) in [("guided", "whole"), ("whole", "guided")] {
-            let dir = tempfile::tempdir().unwrap();
-            claim_for(route, dir.path(), "epoch").unwrap();
-            File::create(dir.path().join("epoch")).unwrap();
-
-            let err = claim_for(other, dir.path(), "epoch").unwrap_err();
-            let advice = format!("cargo lab route two-phase-commit {route}");
-            assert!(err.to_string().contains(&advice), "{err}");
-            claim_for(route, dir.path(), "epoch").unwrap();
-        }
-    }
 }
