@@ -60,7 +60,7 @@ pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<
             lines.push(stage.pages.iter().map(page).collect::<Result<_, _>>()?);
         }
         if lab.has_routes() {
-            lines.push(whole_route_entries(lab, read));
+            lines.push(whole_route_entries(lab, read)?);
         }
         lines.push(lab.pages.iter().map(page).collect::<Result<_, _>>()?);
     }
@@ -75,17 +75,16 @@ pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<
 
 /// Returns the entries for the introduction to the lab's whole route, and for its briefs. A handout
 /// that assigns the guided route doesn't have those pages.
-fn whole_route_entries(lab: &Lab, read: &dyn Fn(&str) -> Option<String>) -> String {
-    let name = &lab.name;
-    let Ok(mut entries) = page_entry(name, WHOLE_INTRODUCTION, read) else {
-        return String::new();
+fn whole_route_entries(lab: &Lab, read: &dyn Fn(&str) -> Option<String>) -> Result<String, Error> {
+    let Ok(mut entries) = page_entry(&lab.name, WHOLE_INTRODUCTION, read) else {
+        return Ok(String::new());
     };
     for stage in lab.stages.iter().filter(|stage| stage.whole.is_some()) {
-        let number = stage.number();
-        let page = Route::Whole.page(number, &stage.slug);
-        entries += &format!("    - [{number}. {}]({name}/{page}.md)\n", stage.title);
+        let page = Route::Whole.page(stage.number(), &stage.slug);
+        entries += "  ";
+        entries += &page_entry(&lab.name, &format!("{page}.md"), read)?;
     }
-    entries
+    Ok(entries)
 }
 
 /// Returns the entry for one of a lab's extra pages, whose title is the page's first top-level
