@@ -364,6 +364,7 @@ fn a_checkpoint_loses_nothing_and_repeats_nothing() {
             w.expect(last < first + 400, text);
         });
         crashes::every_kind_of_record_counts(t);
+        crashes::a_checkpoint_keeps_no_aborted_promise(t);
         crashes::a_damaged_checkpoint_in_the_log_stops_the_bank(t);
         for log_limit in [0, 100, 200] {
             model::every_restart_finds_the_same(t, log_limit);

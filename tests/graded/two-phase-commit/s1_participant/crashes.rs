@@ -28,6 +28,26 @@ pub fn an_abort_stays_an_abort(t: &mut Test) {
     }
 }
 
+/// Checks that a checkpoint doesn't keep a promise whose abort triggered that checkpoint. The limit
+/// at which that happens depends on the size of the records, so this tries many.
+pub fn a_checkpoint_keeps_no_aborted_promise(t: &mut Test) {
+    for log_limit in (0..400).step_by(5) {
+        t.script(&configured(|cfg| cfg.log_limit = log_limit), (), |w| {
+            does(w, tx(1), 1, &[add(A, -10)]);
+            votes(w, A, tx(1), Vote::Yes);
+            aborts(w, A, tx(1));
+            does(w, tx(2), 1, &[add(A, -20)]);
+            votes(w, A, tx(2), Vote::Yes);
+            restarts(w, A);
+            let text = format!(
+                "`log_limit` is {log_limit}. After an abort, a yes on the same account, and a \
+                 crash, the abort must survive. Prepared transactions"
+            );
+            w.expect_eq(promises(w, A), vec![tx(2)], text);
+        });
+    }
+}
+
 /// Commits a transaction that wasn't prepared, with a crash that only keeps some of the writes.
 pub fn a_part_of_a_commit_is_kept(t: &mut Test) {
     for whole in 0..4 {
