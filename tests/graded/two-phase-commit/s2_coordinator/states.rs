@@ -50,7 +50,7 @@ pub fn a_transaction_is_listed_from_its_start(t: &mut Test) {
             wanted,
             "IDs have the view's epoch, and count up from 1. The first three",
         );
-        let mut listed: Vec<Gid> = view.undecided.iter().map(|it| it.gid).collect();
+        let mut listed: Vec<Gid> = view.undecided.iter().map(|tx| tx.gid).collect();
         listed.sort();
         w.expect_eq(listed, gids.to_vec(), "`undecided` after `Op::Begin`, `Op::Run`, `Op::Begin`");
 
@@ -191,7 +191,7 @@ fn stays(w: &mut Script<Cast>, gid: Gid, decision: Decision) {
     let is_opposite = |msg: &Msg| *msg == Msg::Request(gid, Request::Finish(opposite));
     let text = format!("the decision on {gid} was {decision:?}. Messages that say {opposite:?}");
     w.expect_eq(count(w, &[A, CLIENT], is_opposite), 0, text);
-    let is_listed = see_coordinator(w).undecided.iter().any(|it| it.gid == gid);
+    let is_listed = see_coordinator(w).undecided.iter().any(|tx| tx.gid == gid);
     w.expect(!is_listed, format!("{gid} is decided, so it shouldn't be in `undecided`"));
 }
 
