@@ -25,7 +25,7 @@ use files::Files;
 use lab::archive;
 use lab::command_line::resolved;
 use lab::error::Error;
-use lab::route::Route;
+use lab::route::{Route, WHOLE_PAGE_PREFIX};
 use lab::skeleton;
 use lab::style;
 use lab_core::hunt;
@@ -414,7 +414,7 @@ fn copy(from: &Path, to: &Path) -> Result<(), Error> {
 
 fn is_page_of_whole_route(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    name == WHOLE_INTRODUCTION || name.starts_with("whole-")
+    name == WHOLE_INTRODUCTION || name.starts_with(WHOLE_PAGE_PREFIX)
 }
 
 fn is_for_authors(file: &Path) -> Result<bool, Error> {

@@ -25,6 +25,9 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
+/// What the name of a stage's page starts with on the whole route.
+pub const WHOLE_PAGE_PREFIX: &str = "whole-";
+
 const END_OF_CODE: &str = "// route: end";
 const END_OF_COMMENT: &str = "route: end */";
 
@@ -64,7 +67,7 @@ impl Route {
     pub fn page(self, stage: u32, slug: &str) -> String {
         match self {
             Route::Guided => format!("{stage}-{slug}"),
-            Route::Whole => format!("whole-{stage}-{slug}"),
+            Route::Whole => format!("{WHOLE_PAGE_PREFIX}{stage}-{slug}"),
         }
     }
 
