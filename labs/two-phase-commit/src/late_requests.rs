@@ -46,7 +46,8 @@ impl Participant {
         }
         // A request for a vote doesn't say how many steps there were. If a copy of step 1 could
         // start the transaction again after a crash, the bank would vote yes without this change.
-        if step > 1 && statements.iter().any(|it| it.action.writes()) {
+        let writes = statements.iter().any(|statement| statement.action.writes());
+        if step > 1 && writes {
             self.never_start_again(cx, gid);
         }
         true

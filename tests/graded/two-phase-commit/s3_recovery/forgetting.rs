@@ -304,7 +304,8 @@ pub fn every_restart_finds_the_same_past(t: &mut Test) {
                 }
                 w.expect_eq(unfinished(w), waiting.clone(), "unacknowledged commits: `committed`");
                 let text = "`past` should have the newest `remember` commits that ended. `past`";
-                w.expect_eq(see_coordinator(w).past, Vec::from_iter(past.committed.clone()), text);
+                let newest = past.committed.iter().copied().collect();
+                w.expect_eq(see_coordinator(w).past, newest, text);
             }
 
             for gid in committed.iter().chain(&aborted).copied() {
