@@ -13,6 +13,7 @@ use crate::workbook::standing;
 use crate::workbook::verdict::{LabResult, StageResult, TestResult};
 use lab::error::Error;
 use lab::notes;
+use lab::route::Route;
 use serde::{Deserialize, Serialize};
 use std::fs;
 
@@ -99,10 +100,11 @@ pub fn publish(
         None => (None, Vec::new()),
     };
     // After a switch of routes, a lab's results are about other code.
+    let default_route = Route::default().to_string();
     let is_current = |result: &LabResult| {
-        let route = result.route.as_deref().unwrap_or("guided");
+        let route = result.route.as_ref().unwrap_or(&default_route);
         let mut labs = workbook.labs.iter();
-        labs.any(|lab| lab.name == result.lab && lab.route.to_string() == route)
+        labs.any(|lab| lab.name == result.lab && lab.route.to_string() == *route)
     };
     labs.retain(is_current);
     if !labs.iter().any(|result| result.lab == lab.name) {
