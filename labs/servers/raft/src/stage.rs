@@ -20,11 +20,11 @@ impl Stage {
     /// `cargo lab real raft` runs the learner's tests, and passes the result to the compiler. As an
     /// option of the server, the stage could be forgotten, or be later than that of the code.
     pub fn compiled() -> Stage {
-        match option_env!("RAFT_SERVER_STAGE") {
+        match option_env!("LAB_SERVER_STAGE") {
             Some("4") => Stage::Store,
             Some("5") => Stage::Snapshots,
             Some("6") | None => Stage::Membership,
-            Some(other) => panic!("RAFT_SERVER_STAGE must be 4, 5 or 6, not {other:?}"),
+            Some(other) => panic!("LAB_SERVER_STAGE must be 4, 5 or 6, not {other:?}"),
         }
     }
 

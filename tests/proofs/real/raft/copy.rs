@@ -78,7 +78,7 @@ impl RaftCopy {
             .args(this_crate())
             .env("CARGO_TARGET_DIR", target)
             .env("CARGO_BUILD_BUILD_DIR", target)
-            .env("RAFT_SERVER_STAGE", stage.to_string())
+            .env("LAB_SERVER_STAGE", stage.to_string())
             .current_dir(self.workspace.path())
             .output()?;
         ensure(output.status.success(), || {

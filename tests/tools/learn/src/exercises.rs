@@ -12,12 +12,6 @@ pub const CHALLENGES: &str = "challenges";
 /// The lab whose last stage can run as a cluster.
 pub const SHARDS: &str = "shards";
 
-/// The lab whose server can run before the lab is finished.
-pub const RAFT: &str = "raft";
-
-/// The first stage after which it can.
-pub const RAFT_SERVER_STAGE: u32 = 4;
-
 /// The exit code of a program that Ctrl-C stopped.
 pub const INTERRUPTED: i32 = 130;
 

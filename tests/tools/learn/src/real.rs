@@ -40,25 +40,25 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
         )));
     }
     doctor::report_missing_systems(lab);
-    let raft_stage = (lab.name == exercises::RAFT && !args.solution)
-        .then(|| test_raft(workbook, lab))
-        .transpose()?;
-    build_and_run(workbook, lab, args, raft_stage)
+    let server_stage = match lab.server_stage {
+        Some(first) if !args.solution => Some(find_server_stage(workbook, lab, first)?),
+        _ => None,
+    };
+    build_and_run(workbook, lab, args, server_stage)
 }
 
-/// Returns the last stage of the learner's Raft that its server may use.
+/// Returns the last stage of the learner's code that the server may use, which is at least `first`.
 ///
 /// We run the tests instead of reading the progress, which may be about other code. The learner
 /// could have switched routes or reset a stage since then.
-fn test_raft(workbook: &Workbook, lab: &Lab) -> Result<u32, Error> {
-    const FIRST: u32 = exercises::RAFT_SERVER_STAGE;
-    eprintln!("note: testing which stages of your Raft the server can use");
+fn find_server_stage(workbook: &Workbook, lab: &Lab, first: u32) -> Result<u32, Error> {
+    eprintln!("note: testing which stages of your code the server can use");
     let package = testing::package(workbook, lab, Side::Learner);
     let settings = Settings::default();
     let never_cancel = AtomicBool::new(false);
 
     let mut passed = None;
-    for stage in lab.stages.iter().filter(|stage| stage.number() >= FIRST) {
+    for stage in lab.stages.iter().filter(|stage| stage.number() >= first) {
         let (results, _) =
             testing::run_stages(&package, lab, &[stage], &settings, &never_cancel, |_| {})?;
         if !results.first().is_some_and(StageResult::all_passed) {
@@ -69,8 +69,9 @@ fn test_raft(workbook: &Workbook, lab: &Lab) -> Result<u32, Error> {
 
     let last = passed.ok_or_else(|| {
         Error::Usage(format!(
-            "the server needs stages 1 to {FIRST} of your Raft, but stage {FIRST} doesn't pass \
-             yet: run `cargo lab test raft {FIRST}`"
+            "the server needs stages 1 to {first} of your code, but stage {first} doesn't pass \
+             yet: run `cargo lab test {} {first}`",
+            lab.name
         ))
     })?;
     if lab.stage(last + 1).is_some() {
@@ -86,7 +87,7 @@ fn build_and_run(
     workbook: &Workbook,
     lab: &Lab,
     args: &args::Real,
-    raft_stage: Option<u32>,
+    server_stage: Option<u32>,
 ) -> Result<u8, Error> {
     let name = args.lab.as_str();
     let dir = build_folder::for_workbook(&workbook.root);
@@ -107,7 +108,7 @@ fn build_and_run(
             .args(feature_args)
             .args(arguments);
         // The exercise compiles the server, whose `stage.rs` reads this.
-        command.envs(raft_stage.map(|stage| ("RAFT_SERVER_STAGE", stage.to_string())));
+        command.envs(server_stage.map(|stage| ("LAB_SERVER_STAGE", stage.to_string())));
         exercises::disable_prompts_unless_interactive(&mut command);
         command
             .current_dir(&workbook.root)

@@ -53,6 +53,8 @@ pub struct Lab {
     /// The real system that the lab is compared with, if it has one.
     #[serde(default)]
     pub real: String,
+    /// The first stage after which the lab's server can run, if it doesn't need the whole lab.
+    pub server_stage: Option<u32>,
     /// Whether the stages can be done in any order, because they don't use each other's code. If
     /// so, a stage that doesn't compile only loses its own points.
     #[serde(default)]

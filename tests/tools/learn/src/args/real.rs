@@ -8,6 +8,9 @@ use lab::error::Error;
 /// The options of `real` that only a [`Cluster`] understands.
 const CLUSTER_OPTIONS: [&str; 4] = ["check", "port", "no-open", "own-raft"];
 
+/// The labs whose exercise can also run on our solution.
+const LABS_WITH_SOLUTION: [&str; 2] = ["capstone", "raft"];
+
 const DEFAULT_LOAD_SECS: u64 = 30;
 /// A longer load could fill the cluster's history of operations.
 const MAX_LOAD_SECS: u64 = 240;
@@ -25,9 +28,10 @@ impl Real {
         line.at_most(1)?;
         let lab = require_lab(line, "lock")?;
 
+        let takes_solution = LABS_WITH_SOLUTION.contains(&lab.as_str());
         let is_forwarded = |(name, _): &&(&str, &str)| {
             *name == "yes"
-                || (lab == exercises::RAFT && *name == "solution")
+                || (takes_solution && *name == "solution")
                 || (lab == "capstone" && !CLUSTER_OPTIONS.contains(name))
         };
         let mut options = Vec::new();
@@ -43,8 +47,7 @@ impl Real {
         }
 
         Ok(Real {
-            solution: ["capstone", exercises::RAFT].contains(&lab.as_str())
-                && line.flag("solution"),
+            solution: takes_solution && line.flag("solution"),
             lab,
             options,
         })

@@ -241,8 +241,9 @@ impl Window<'_> {
         }
         let mut due = lab.stages.iter().filter(|stage| stage.before.is_none());
         if !due.all(is_done) {
-            let has_server =
-                name == exercises::RAFT && self.stage.number() >= exercises::RAFT_SERVER_STAGE;
+            let has_server = lab
+                .server_stage
+                .is_some_and(|first| self.stage.number() >= first);
             return if has_server {
                 self.real_line()
             } else {
