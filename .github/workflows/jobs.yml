@@ -103,13 +103,6 @@ jobs:
           JOB: ${{ matrix.name }}
           # Without a token, github.com limits how many links lychee can check.
           GITHUB_TOKEN: ${{ matrix.name == 'outside-links' && github.token || '' }}
-      # A maintainer downloads these before a release, which then says when each job last passed.
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        uses: actions/upload-artifact@v7
-        with:
-          name: pass-${{ matrix.name }}
-          path: .git/jobs-passed/${{ matrix.name }}
-          include-hidden-files: true
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v7
         with:

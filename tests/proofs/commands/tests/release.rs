@@ -252,7 +252,7 @@ fn a_release_has_its_list_and_the_next_commit_has_none() {
     for (version, next) in [("0.2.0", "0.2.1"), ("0.2.1", "0.2.2")] {
         copy.lab(&format!("release {version}"))
             .ends_with(0)
-            .has(r#"["--write-times"]"#);
+            .has(r#"["--release"]"#);
         let commit = git(&copy, &["rev-parse", &format!("v{version}^{{commit}}")]);
         assert!(
             copy.read("tests/releases.txt")

@@ -16,12 +16,8 @@ Choose jobs. The choices add up:
   --since REV    the quick jobs, and those about your changes since REV
   --gate         with --since: only the linters, the unit tests of what has
                  changed, and the quick and full jobs that are about it
-  --release      what a release needs: the quick and the required jobs, those
-                 about the changes since the last release, and the gate for
-                 the fixes since its candidate
-  --candidate REV
-                 with --release: count the passes from this commit on, also in
-                 later runs. Until you name one, only passes of HEAD count
+  --release      what a release needs: the quick jobs, and those that protect
+                 the data that users have stored
 
 Run them:
   --fresh        also those that have passed already
@@ -30,15 +26,11 @@ Run them:
   --verbose      print each job's log when the job ends
 
 Or run nothing, and print this of the chosen jobs, or of all:
-  --list         each job's last time, what it proves or why it is chosen, and
-                 its pass, if one counts
+  --list         each job's last time in this clone, what it proves or why it is
+                 chosen, and whether it has passed at this commit
   --names        their names
   --inputs       the files that they are about, which are not all that they read
   --missing      how to install what they lack: `apt PACKAGES` or `sh COMMAND`
-
-Or copy passes between this clone and tests/proofs/job-times.txt:
-  --write-times  update that file from this clone's passes
-  --read-times   take its passes for the jobs that this clone hasn't run
 
 Exit code: 0 all passed, 1 a job failed, 2 wrong usage, 3 a job did not run.
 ";
@@ -51,8 +43,6 @@ pub enum Action {
     Names,
     Inputs,
     Missing,
-    WriteTimes,
-    ReadTimes,
     Help,
 }
 
@@ -64,7 +54,6 @@ pub struct Args {
     pub since: Option<String>,
     pub gate: bool,
     pub release: bool,
-    pub candidate: Option<String>,
     pub fresh: bool,
     pub verbose: bool,
     pub parallel: usize,
@@ -87,7 +76,6 @@ impl Args {
                 Long("release") => args.release = true,
                 Long("gate") => args.gate = true,
                 Long("since") => args.since = Some(parser.value()?.string()?),
-                Long("candidate") => args.candidate = Some(parser.value()?.string()?),
                 Long("fresh") => args.fresh = true,
                 Long("parallel") => args.parallel = parser.value()?.parse::<NonZeroUsize>()?.get(),
                 Long("timeout") => {
@@ -98,17 +86,12 @@ impl Args {
                 Long("names") => args.action = Action::Names,
                 Long("inputs") => args.action = Action::Inputs,
                 Long("missing") => args.action = Action::Missing,
-                Long("write-times") => args.action = Action::WriteTimes,
-                Long("read-times") => args.action = Action::ReadTimes,
                 Long("help") | Short('h') => args.action = Action::Help,
                 _ => return Err(argument.unexpected()),
             }
         }
         if args.gate && args.since.is_none() {
             return Err("`--gate` needs a base, such as `--since main`".into());
-        }
-        if args.candidate.is_some() && !args.release {
-            return Err("`--candidate` needs `--release`".into());
         }
         if args.action == Action::Run && !args.has_choice() {
             return Err("choose the jobs, for example with `--since main`".into());

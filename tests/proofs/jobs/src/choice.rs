@@ -5,7 +5,7 @@ use lab::error::Error;
 use lab_jobs::changes::Changes;
 use lab_jobs::machine::Machine;
 use lab_jobs::table::{Job, Kind, Table, matches};
-use lab_jobs::{candidate, gate, git};
+use lab_jobs::{gate, git};
 
 #[derive(Default)]
 pub struct Choice {
@@ -15,12 +15,7 @@ pub struct Choice {
     pub left_for_later: usize,
 }
 
-pub fn choose(
-    args: &Args,
-    table: &Table,
-    machine: &Machine,
-    candidate: Option<&str>,
-) -> Result<Choice, Error> {
+pub fn choose(args: &Args, table: &Table, machine: &Machine) -> Result<Choice, Error> {
     for name in &args.names {
         check_name(table, name)?;
     }
@@ -36,26 +31,13 @@ pub fn choose(
             }
         }
     }
-    let fixes = candidate
-        .map(|commit| Changes::since(&machine.root, commit))
-        .transpose()?;
-    let unreleased = match args.release {
-        true => candidate::unreleased(&machine.root)?,
-        false => None,
-    };
+
     let mut choice = Choice::default();
     for job in &table.jobs {
         let is_named = args.names.iter().any(|name| names(name, job));
-        if is_named || kinds.contains(&job.kind) || !args.has_choice() {
+        let is_for_release = args.release && (job.kind == Kind::Quick || job.protects_data);
+        if is_named || is_for_release || kinds.contains(&job.kind) || !args.has_choice() {
             choice.jobs.push((job.clone(), job.about.clone()));
-        } else if args.release
-            && let Some(why) = reason_in_release(unreleased.as_ref(), job)
-        {
-            choice.jobs.push((job.clone(), why));
-        } else if let Some(fixes) = &fixes
-            && let Some(selected) = gate::select(machine, fixes, job)?
-        {
-            choice.jobs.push(selected);
         } else if let Some(changes) = &changes {
             let reason = reason_in_pull_request(changes, job);
             if !args.gate {
@@ -76,17 +58,6 @@ fn reason_in_pull_request(changes: &Changes, job: &Job) -> Option<String> {
         Kind::Quick => Some("every change runs it".into()),
         Kind::Full | Kind::Slow => changes.reason_for(job),
         Kind::Gate | Kind::Occasional => None,
-    }
-}
-
-/// Why a release with these changes needs the job, if it does. The first release has none to compare, and needs every job.
-fn reason_in_release(changes: Option<&Changes>, job: &Job) -> Option<String> {
-    match changes {
-        _ if matches!(job.kind, Kind::Gate | Kind::Occasional) => None,
-        // Without a subject, it isn't about any of the changes, even if its row is new.
-        Some(_) if job.kind != Kind::Quick && !job.required && job.subject.is_empty() => None,
-        Some(changes) if !job.required => reason_in_pull_request(changes, job),
-        _ => Some("every release needs it".into()),
     }
 }
 

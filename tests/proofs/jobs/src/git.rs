@@ -54,11 +54,6 @@ pub fn commit(root: &Path, revision: &str) -> Result<String, Error> {
     line(root, &arguments)
 }
 
-/// Whether `earlier` is `later`, or in its history. A commit that git does not know is neither.
-pub fn is_ancestor(root: &Path, earlier: &str, later: &str) -> bool {
-    git(root, &["merge-base", "--is-ancestor", earlier, later]).is_ok()
-}
-
 /// The first path in which the working tree differs from `HEAD`, if there is one.
 pub fn uncommitted(root: &Path) -> Result<Option<String>, Error> {
     // Without the first option, git would lock the index, and a user's own command could fail.
@@ -80,12 +75,6 @@ pub fn files(root: &Path) -> Result<BTreeSet<String>, Error> {
             "--exclude-standard",
         ],
     )
-}
-
-/// The last commit that changed the file at `path`, if any did.
-pub fn last_change(root: &Path, path: &str) -> Result<Option<String>, Error> {
-    let commit = line(root, &["log", "-1", "--format=%H", "--", path])?;
-    Ok((!commit.is_empty()).then_some(commit))
 }
 
 /// The last commit that `revision` and `HEAD` have in common.

@@ -2,14 +2,11 @@
 //!
 //! [`table`] reads the jobs. [`changes`] says which jobs are about a change, and [`gate`] fills the
 //! changed files into their steps. [`schedule`] starts jobs side by side, and [`run`] runs one, unless
-//! [`passes`] has a pass that counts or [`machine`] lacks a program for it. A release counts the
-//! passes from its [`candidate`] on, and [`history`] knows when the other jobs last passed.
+//! it has already [passed](passes) at this commit or the [`machine`] lacks a program for it.
 
-pub mod candidate;
 pub mod changes;
 pub mod gate;
 pub mod git;
-pub mod history;
 pub mod machine;
 mod packages;
 pub mod passes;

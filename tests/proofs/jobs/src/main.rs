@@ -7,12 +7,11 @@ mod report;
 use args::{Action, Args};
 use lab::error::{self, Error};
 use lab::style::put;
-use lab_jobs::history::{self, History};
 use lab_jobs::machine::Machine;
 use lab_jobs::passes::{Passes, Tested};
 use lab_jobs::run::{Runner, Verdict};
 use lab_jobs::table::{Job, Table};
-use lab_jobs::{candidate, git, schedule};
+use lab_jobs::{git, schedule};
 use report::Ended;
 use std::collections::BTreeSet;
 use std::process::ExitCode;
@@ -27,25 +26,16 @@ fn execute(args: &Args) -> Result<u8, Error> {
     let root = git::root()?;
     let table = Table::read(&root)?;
     let machine = Machine::new(&root)?;
-    let mut candidate = None;
-    if args.release {
-        candidate = Some(candidate::find(&root, args.candidate.as_deref())?);
-    }
-    let choice = choice::choose(args, &table, &machine, candidate.as_deref())?;
-    let passes = Passes::open(&machine, candidate)?;
+    let choice = choice::choose(args, &table, &machine)?;
+    let passes = Passes::open(&machine)?;
     let jobs: Vec<&Job> = choice.jobs.iter().map(|(job, _)| job).collect();
     let mut code = error::GOOD;
     match args.action {
         Action::Run => code = run(args, &table, &machine, &passes, &jobs)?,
-        Action::WriteTimes => History::read(&root, &table, &passes)?.write(&root)?,
-        Action::ReadTimes => {
-            let count = history::restore(&root, &passes)?;
-            put(&format!("passes taken from {}: {count}\n", history::FILE));
-        }
         Action::Help => put(args::HELP),
         Action::Names => jobs.iter().for_each(|job| put(&format!("{}\n", job.name))),
         Action::Missing => print_missing(&table, &machine, &jobs),
-        Action::List => print_list(&table, &machine, &passes, &choice.jobs)?,
+        Action::List => print_list(&table, &machine, &passes, &choice.jobs),
         Action::Inputs => {
             for path in git::files(&root)? {
                 if jobs.iter().any(|job| job.is_about(&path)) {
@@ -53,9 +43,6 @@ fn execute(args: &Args) -> Result<u8, Error> {
                 }
             }
         }
-    }
-    if args.release && matches!(args.action, Action::Run | Action::List) {
-        report::list_weekly(&table, &jobs, &History::read(&root, &table, &passes)?);
     }
     if args.gate
         && matches!(args.action, Action::Run | Action::List)
@@ -69,26 +56,19 @@ fn execute(args: &Args) -> Result<u8, Error> {
     Ok(code)
 }
 
-fn print_list(
-    table: &Table,
-    machine: &Machine,
-    passes: &Passes,
-    chosen: &[(Job, String)],
-) -> Result<(), Error> {
-    let history = History::read(&machine.root, table, passes)?;
+fn print_list(table: &Table, machine: &Machine, passes: &Passes, chosen: &[(Job, String)]) {
     for (job, note) in chosen {
         let kind = format!("{:?}", job.kind).to_lowercase();
-        let last = history.last(&job.name);
+        let last = passes.last(job);
         let time = last.map_or("-".into(), |pass| format!("{} s", pass.seconds));
         put(&format!("{:<28} {kind:<10} {time:>6}  {note}\n", job.name));
         if let Some(complaint) = machine.complaint(table, job) {
             put(&format!("    {complaint}\n"));
         }
-        if let Some(commit) = passes.find(job)? {
+        if let Some(commit) = passes.find(job) {
             put(&format!("    {}\n", report::passed_at(&commit)));
         }
     }
-    Ok(())
 }
 
 fn print_missing(table: &Table, machine: &Machine, jobs: &[&Job]) {
@@ -115,20 +95,13 @@ fn run(
     jobs: &[&Job],
 ) -> Result<u8, Error> {
     let runner = Runner::new(table, machine, passes, args.timeout)?;
-    match (&passes.tested, &passes.candidate) {
-        (Tested::Other(why), Some(_)) => {
+    if let Tested::Other(why) = &passes.tested {
+        if args.release {
             return Err(Error::Environment(format!(
                 "{why}. A release needs a commit without further changes or settings"
             )));
         }
-        (Tested::Other(why), None) => put(&format!("note     {why}, so no pass is recorded\n")),
-        (Tested::Commit(_), Some(candidate)) => {
-            if args.candidate.is_some() {
-                candidate::remember(&machine.root, candidate)?;
-            }
-            put(&format!("note     the candidate is {candidate:.8}\n"));
-        }
-        (Tested::Commit(_), None) => {}
+        put(&format!("note     {why}, so no pass is recorded\n"));
     }
     // Said first, so that the user can install a program before its job's turn.
     for job in jobs {
@@ -138,11 +111,7 @@ fn run(
     }
     let start = Instant::now();
     let ended = schedule::run_all(jobs, args.parallel, |job| run_one(args, &runner, job));
-    let code = report::summarize(&ended, start.elapsed().as_secs());
-    if let (Tested::Commit(head), Some(candidate)) = (&passes.tested, &passes.candidate) {
-        report::summarize_release(&ended, candidate, head);
-    }
-    Ok(code)
+    Ok(report::summarize(&ended, start.elapsed().as_secs()))
 }
 
 fn run_one<'j>(args: &Args, runner: &Runner<'_>, job: &'j Job) -> Ended<'j> {

@@ -1,11 +1,10 @@
-//! Records the commit at which each job has last passed, and decides whether that pass counts.
+//! Records the commit at which each job last passed in this clone, so that a stopped run can continue.
 
 use crate::git;
 use crate::machine::Machine;
 use crate::table::Job;
 use lab::error::Error;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::{env, fmt, fs};
 
 /// What a run of jobs tests.
@@ -40,21 +39,16 @@ fn setting() -> Option<String> {
 pub struct Pass {
     /// What was tested.
     pub commit: String,
-    /// The day on which the job ended, such as `2027-01-31`.
-    pub date: String,
     /// How long the job took.
     pub seconds: u64,
 }
 
 impl Pass {
     /// Reads what `Display` writes.
-    pub fn parse(line: &str) -> Option<Pass> {
-        let [commit, date, seconds] = Vec::from_iter(line.split_whitespace())[..] else {
-            return None;
-        };
+    fn parse(line: &str) -> Option<Pass> {
+        let (commit, seconds) = line.split_once(' ')?;
         Some(Pass {
             commit: commit.into(),
-            date: date.into(),
             seconds: seconds.parse().ok()?,
         })
     }
@@ -62,22 +56,14 @@ impl Pass {
 
 impl fmt::Display for Pass {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(out, "{} {} {:>5}", self.commit, self.date, self.seconds)
+        write!(out, "{} {}", self.commit, self.seconds)
     }
-}
-
-fn today() -> Result<String, Error> {
-    let output = Command::new("date").args(["-u", "+%F"]).output();
-    let output = output.map_err(Error::file("start", Path::new("date")))?;
-    Ok(String::from_utf8_lossy(&output.stdout).trim().into())
 }
 
 /// The recorded passes, as one run sees them.
 pub struct Passes {
     /// What the run tests, as of its start.
     pub tested: Tested,
-    /// The candidate, if the run is for a release.
-    pub candidate: Option<String>,
     root: PathBuf,
     /// Has a file for each job that has passed: a line with the [`Pass`], and then the job's row.
     /// The file is empty if the job's last run didn't pass.
@@ -86,7 +72,7 @@ pub struct Passes {
 
 impl Passes {
     /// For a run that starts now.
-    pub fn open(machine: &Machine, candidate: Option<String>) -> Result<Passes, Error> {
+    pub fn open(machine: &Machine) -> Result<Passes, Error> {
         let root = &machine.root;
         let tested = match &machine.chosen_toolchain {
             Some(name) => Tested::Other(format!("{name} isn't the default toolchain")),
@@ -94,34 +80,18 @@ impl Passes {
         };
         Ok(Passes {
             tested,
-            candidate,
             root: root.into(),
             folder: git::folder(root)?.join("jobs-passed"),
         })
     }
 
-    /// The commit of the job's pass, if that pass counts.
-    ///
-    /// A pass of the tested commit counts. A release also counts an earlier pass from its candidate
-    /// on, unless the job's subject has changed since.
-    pub fn find(&self, job: &Job) -> Result<Option<String>, Error> {
-        let (Tested::Commit(head), Some(Pass { commit, .. })) = (&self.tested, self.last(job))
-        else {
-            return Ok(None);
+    /// Returns the tested commit if the job has already passed at it.
+    pub fn find(&self, job: &Job) -> Option<String> {
+        let Tested::Commit(head) = &self.tested else {
+            return None;
         };
-        if commit == *head {
-            return Ok(Some(commit));
-        }
-        let Some(candidate) = &self.candidate else {
-            return Ok(None);
-        };
-        let root = &self.root;
-        if !git::is_ancestor(root, candidate, &commit) || !git::is_ancestor(root, &commit, head) {
-            return Ok(None);
-        }
-        let fixed = git::changed(root, &commit)?;
-        let must_repeat = fixed.iter().any(|path| job.is_about(path));
-        Ok((!must_repeat).then_some(commit))
+        let pass = self.last(job)?;
+        (pass.commit == *head).then_some(pass.commit)
     }
 
     /// Whether the run began with a commit, and the working tree is no longer that commit.
@@ -136,14 +106,8 @@ impl Passes {
         };
         let pass = Pass {
             commit: commit.clone(),
-            date: today()?,
             seconds,
         };
-        self.insert(job, &pass)
-    }
-
-    /// Makes `pass` the job's last pass.
-    pub fn insert(&self, job: &Job, pass: &Pass) -> Result<(), Error> {
         self.write(job, &format!("{pass}\n{}", row(job)))
     }
 
@@ -152,13 +116,7 @@ impl Passes {
         let Tested::Commit(_) = self.tested else {
             return Ok(());
         };
-        // The file stays. Otherwise `--read-times` would hide a failure behind an older pass.
         self.write(job, "")
-    }
-
-    /// Whether this clone has a record of the job, even of a run that failed or was stopped.
-    pub fn has_record(&self, job: &Job) -> bool {
-        self.folder.join(&job.name).exists()
     }
 
     /// The job's recorded pass, whether or not it counts. `None` if the record is missing, incomplete, or for another row.

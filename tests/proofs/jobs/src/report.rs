@@ -2,10 +2,7 @@
 
 use lab::error::{ENVIRONMENT, GOOD, NOT_GREEN};
 use lab::style::put;
-use lab_jobs::history::History;
 use lab_jobs::run::Verdict;
-use lab_jobs::table::{Job, Kind, Table};
-use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 
@@ -94,45 +91,5 @@ pub fn summarize(jobs: &[Ended<'_>], seconds: u64) -> u8 {
         (0, 0) => GOOD,
         (0, _) => ENVIRONMENT,
         _ => NOT_GREEN,
-    }
-}
-
-/// Prints which of a release's jobs have not run on `head`, and how to continue after a red job.
-pub fn summarize_release(jobs: &[Ended<'_>], candidate: &str, head: &str) {
-    let mut before_fix: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for job in jobs {
-        if let Verdict::Cached(commit) = &job.verdict
-            && commit != head
-        {
-            before_fix.entry(commit).or_default().push(job.name);
-        }
-    }
-    for (commit, names) in before_fix {
-        let names = names.join(" ");
-        put(&format!(
-            "ran before the last fix, at {commit:.8}: {names}\n"
-        ));
-    }
-    if !jobs.iter().all(Ended::has_passed) {
-        put(&format!(
-            "after a fix, continue with `cargo jobs --release --candidate {candidate:.8}`\n"
-        ));
-    }
-}
-
-/// Prints when each weekly job that isn't among `chosen` last passed, starting with the longest ago.
-pub fn list_weekly(table: &Table, chosen: &[&Job], history: &History) {
-    let is_left = |job: &&Job| matches!(job.kind, Kind::Full | Kind::Slow) && !chosen.contains(job);
-    let left = table.jobs.iter().filter(is_left);
-    let mut left = Vec::from_iter(left.map(|job| (&job.name, history.last(&job.name))));
-    left.sort_by_key(|(_, pass)| pass.map(|pass| &pass.date));
-    if !left.is_empty() {
-        put("\n=== left to the weekly run\n");
-    }
-    for (name, pass) in left {
-        let when = pass.map_or("has no recorded pass".into(), |pass| {
-            format!("last passed on {}, at {:.8}", pass.date, pass.commit)
-        });
-        put(&format!("{name:<28} {when}\n"));
     }
 }

@@ -83,7 +83,7 @@ impl<'a> Runner<'a> {
         if is_recorded && self.passes.has_tree_changed()? {
             return Ok(Verdict::NotRun(TREE_CHANGED.into()));
         }
-        if !fresh && let Some(commit) = self.passes.find(job)? {
+        if !fresh && let Some(commit) = self.passes.find(job) {
             return Ok(Verdict::Cached(commit));
         }
         if let Some(why) = self.obstacle(job)? {

@@ -34,8 +34,7 @@ pub enum Kind {
     Quick,
     /// After a change of its subject, and each week.
     Full,
-    /// The same, but the gate leaves it out. A table that's compared with today's may have the other name.
-    #[serde(alias = "release")]
+    /// Like a full job, but the gate leaves it out.
     Slow,
     /// Only in the gate, which fills in its steps. It is a part of a quick or full job.
     Gate,
@@ -51,9 +50,9 @@ pub struct Job {
     pub name: String,
     /// When it runs.
     pub kind: Kind,
-    /// Whether every release needs it, even if its subject hasn't changed. That's always so for a quick job.
+    /// Whether it proves that what users stored with earlier releases still opens. Every release runs these jobs.
     #[serde(default)]
-    pub required: bool,
+    pub protects_data: bool,
     /// What it proves.
     pub about: String,
     /// Its steps. Each is a program and its arguments, separated by white space.

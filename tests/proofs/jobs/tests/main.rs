@@ -3,7 +3,6 @@
 
 mod every_test;
 mod gate;
-mod release;
 mod repository;
 mod running;
 mod selection;

@@ -1,7 +1,6 @@
 //! Verdicts, logs and recorded passes, with a small table.
 
 use crate::repository::Repository;
-use lab_jobs::history;
 use lab_jobs::table::FILE;
 use std::fs;
 
@@ -56,6 +55,34 @@ fn a_failure_is_shown_voids_an_earlier_pass_and_stops_no_other_job() {
             .read("target/jobs/plain.log")
             .contains("the reason")
     );
+}
+
+#[test]
+fn a_stopped_run_continues_with_the_job_that_it_was_running() {
+    // The step's parent is the runner.
+    let repository = with_step("test -e target/stopped || { touch target/stopped; kill $PPID; }");
+    repository.expect("cloning", 0, "ok cloning");
+    let stopped = repository.command("plain").output();
+    assert_eq!(stopped.unwrap().status.code(), None);
+    let printed = repository.jobs("plain cloning", 0);
+    assert!(
+        printed.contains("ok plain") && printed.contains("cached cloning"),
+        "{printed}"
+    );
+}
+
+#[test]
+fn a_release_does_not_run_with_uncommitted_changes_or_settings() {
+    let repository = with_step("");
+    repository.write("new.md", "");
+    repository.expect("plain", 0, "no pass is recorded");
+    repository.expect("--release", 3, "new.md is not committed");
+    repository.git("clean --force");
+    for setting in ["LAB_SEEDS=1", "RUSTFLAGS=-O"] {
+        repository.expect(&format!("{setting} plain"), 0, "no pass is recorded");
+        repository.expect(&format!("{setting} --release"), 3, "is set");
+    }
+    repository.expect("--release", 0, "ok plain");
 }
 
 #[test]
@@ -173,11 +200,9 @@ fn a_pass_records_its_time_and_deletes_its_scratch_folder() {
     repository.write("target/fixed", "");
     repository.jobs("plain", 0);
     assert!(!repository.root().join("target/built").exists());
-    repository.jobs("--write-times", 0);
-    let times = repository.read(history::FILE);
-    let seconds = times.split_whitespace().last().unwrap();
-    fs::remove_dir_all(repository.root().join(".git/jobs-passed")).unwrap();
-    repository.expect("plain --list", 0, &format!("quick {seconds} s"));
+    repository.write("page.md", "Words.");
+    let listed = repository.jobs("plain --list", 0);
+    assert!(listed.ends_with(" s"), "{listed}");
     repository.write(FILE, &TABLE.replace("built", ".."));
     repository.expect("plain", 2, "not the plain name of a folder");
 }

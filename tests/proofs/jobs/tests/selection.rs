@@ -6,6 +6,7 @@ use lab_jobs::table::FILE;
 const TABLE: &str = r#"job = [
     { name = "quick", kind = "quick", about = "", run = ["true"] },
     { name = "lab-{}", each = ["lock", "raft"], kind = "full", about = "", run = ["true"], subject = ["{}/*"] },
+    { name = "update", kind = "slow", protects_data = true, about = "", run = ["true"] },
     { name = "daily", kind = "full", about = "", run = ["echo daily"] },
     { name = "long", kind = "slow", about = "", run = ["true"], subject = ["long.sh"] },
     { name = "soak", kind = "occasional", about = "", run = ["true"], subject = ["*"] },
@@ -33,6 +34,13 @@ fn a_change_selects_the_quick_jobs_and_those_about_it() {
     repository.write("long.sh", "");
     assert_eq!(selected(&repository), "quick lab-lock long");
     assert_eq!(repository.jobs("lab-lock --inputs", 0), "lock/table.rs");
+}
+
+#[test]
+fn a_release_runs_the_quick_jobs_and_those_that_protect_stored_data() {
+    let repository = with_labs();
+    repository.append("lock/table.rs", "fn g() {}");
+    assert_eq!(repository.jobs("--release --names", 0), "quick update");
 }
 
 #[test]

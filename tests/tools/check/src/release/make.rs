@@ -22,7 +22,7 @@ pub fn run(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     let start = require_clean_head(root)?;
     check_can_release(workbook, &version)?;
 
-    if !check_earlier_releases(workbook, /* write */ false)? || !run_jobs(root, "--release")? {
+    if !check_earlier_releases(workbook, /* write */ false)? || !run_release_jobs(root)? {
         style::put("no release was made: every release job has to pass first\n");
         return Ok(false);
     }
@@ -75,7 +75,7 @@ fn require_clean_head(root: &Path) -> Result<String, Error> {
     git::run(root, &["rev-parse", "HEAD"])
 }
 
-/// Rejects an unusable version number or git setup now, before the jobs run for hours.
+/// Rejects an unusable version number or git setup now, before the jobs run.
 fn check_can_release(workbook: &Workbook, version: &Version) -> Result<(), Error> {
     let root = &workbook.root;
     let current = workbook.version();
@@ -106,11 +106,11 @@ fn check_can_release(workbook: &Workbook, version: &Version) -> Result<(), Error
     git::run(root, &["var", "GIT_COMMITTER_IDENT"]).map(drop)
 }
 
-/// Runs `cargo jobs` with `option`, and returns true if it succeeds.
-fn run_jobs(root: &Path, option: &str) -> Result<bool, Error> {
+/// Returns true if every job that a release needs passes.
+fn run_release_jobs(root: &Path) -> Result<bool, Error> {
     let status = lab::cargo::command()
         .current_dir(root)
-        .args(["jobs", option])
+        .args(["jobs", "--release"])
         .status()
         .map_err(Error::file("start", Path::new("cargo")))?;
     Ok(status.success())
@@ -127,10 +127,6 @@ fn commit_and_tag(workbook: &Workbook, version: &Version) -> Result<(), Error> {
 /// Makes the first commit, and returns its hash.
 fn commit_release(workbook: &Workbook, version: &Version) -> Result<String, Error> {
     let root = &workbook.root;
-    if !run_jobs(root, "--write-times")? {
-        return Err(Error::Environment("can't write the jobs' times".into()));
-    }
-
     write_version(workbook, version)?;
     // Get the list from git, because the directory can also have files that git ignores.
     git::run(root, &["add", "--all"])?;
