@@ -26,15 +26,6 @@ with_lab() { # FOLDER WORDS…: `cargo lab WORDS` in the clone, with the lab in 
   said=$(enter_clone && cargo lab "${@:2}" 2>&1) || fail "$1: cargo lab ${*:2}: $said"
 }
 
-reaches_open_task() { # FOLDER TASK: the lab compiles, and the tests of the task's stage stop at the task
-  local said
-  put_lab "$1"
-  if said=$(enter_clone && cargo lab test "${1##*/}" "${2%.*}" 2>&1) || [[ $said == *"error["* || $said != *"task $2"* ]]; then
-    fail "$1 does not reach task $2: $said"
-  fi
-  echo "ok      ${1#"$updated/"} compiles, and reaches task $2"
-}
-
 code_of() { # FOLDER PLACE…: a hash of the files, without comments
   (cd "$1" && find "${@:2}" -type f | LC_ALL=C sort | xargs grep -HvE '^\s*(//|$)' | sha256sum)
 }
@@ -65,7 +56,6 @@ mapfile -t labs < <(basename --suffix .stages "$updated"/finished/*/*.stages | s
 [ ${#labs[@]} -gt 0 ] || fail "part $1 of $2 has no lab"
 for lab in "${labs[@]}"; do
   [ "$lab" != lock ] || with_lab "$updated/half-finished/lock" test lock 1
-  [ "$lab" != two-phase-commit ] || reaches_open_task "$updated/half-finished/$lab" 1.6
   for folder in "$updated"/finished/*/"$lab"; do
     grade "$folder"
   done

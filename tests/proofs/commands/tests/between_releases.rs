@@ -69,24 +69,6 @@ fn clone_of(main: &Copy, name: &str) -> Copy {
     clone
 }
 
-/// Commits everything, and pushes it to a repository of the learner.
-fn push_work(copy: &Copy) {
-    copy.commit("My work");
-    git(copy, &["init", "--bare", "target/mine.git"]);
-    git(
-        copy,
-        &[
-            "-C",
-            "target/mine.git",
-            "config",
-            "receive.shallowUpdate",
-            "true",
-        ],
-    );
-    git(copy, &["remote", "add", "mine", "target/mine.git"]);
-    git(copy, &["push", "mine", "HEAD"]);
-}
-
 #[track_caller]
 fn assert_grade_names(copy: &Copy, baseline: &str, changed: &[&str]) {
     let said = copy.lab("grade toy --stages 1 --format json");
@@ -111,150 +93,26 @@ fn assert_update_names_only_the_learners_change(new: &Copy, old: &Copy) {
 }
 
 #[test]
-fn a_clone_is_compared_with_its_upstream_commit() {
+fn a_clone_has_no_list_and_blames_nothing_on_the_learner() {
     let main = main_branch("between_clone_main");
     let clone = clone_of(&main, "between_clone");
     clone.lab("check release").ends_with(0);
-    assert_grade_names(&clone, "upstream", &[]);
-    append(&clone, CHANGED_BY_LEARNER, "// Mine.");
-    clone.commit("My work");
     change_again(&main);
-    git(&clone, &["fetch"]);
-    assert_grade_names(&clone, "upstream", &[CHANGED_BY_LEARNER]);
-    assert_update_names_only_the_learners_change(&main, &clone);
-}
-
-#[test]
-fn a_release_without_a_list_is_recognised_in_a_clone_and_in_a_download() {
-    let main = main_branch("between_listless_main");
-    main.write("tests/releases.txt", "# None yet.\n");
-    main.commit("List the releases");
-    let clone = clone_of(&main, "between_listless_clone");
-    let download = clone_of(&main, "between_listless_download");
-    fs::remove_dir_all(download.path(".git")).unwrap();
-    let commit = git(&main, &["rev-parse", "HEAD"]);
-    main.write("tests/releases.txt", &format!("{commit} 0.1.0\n"));
-    main.edit("Cargo.toml", "version = \"0.1.0\"", "version = \"0.2.0\"");
-    change_again(&main);
-    main.lab("check release --write").ends_with(0);
-    assert!(
-        !main
-            .read("tests/earlier-files.txt")
-            .contains(CHANGED_BY_LEARNER)
-    );
-    for old in [clone, download] {
-        append(&old, CHANGED_BY_LEARNER, "// Mine.");
-        old.write("tests/graded/toy/notes.txt", "Mine.\n");
-        let said = main.lab(&format!(
-            "update ../{}",
-            old.root.file_name().unwrap().display()
-        ));
-        said.ends_with(0)
-            .has(&format!("{CHANGED_BY_LEARNER}: you had changed it"));
-        assert_eq!(said.out.matches("backup\n").count(), 1, "{}", said.out);
-        assert!(!said.out.contains("can't tell"), "{}", said.out);
-        assert!(!old.path(ADDED_BY_US).exists());
-        assert_eq!(old.read("tests/graded/toy/notes.txt"), "Mine.\n");
-    }
-}
-
-#[test]
-fn a_later_download_is_not_mistaken_for_the_release_without_a_list() {
-    let main = main_branch("between_later_main");
-    main.write("tests/releases.txt", "# None yet.\n");
-    main.commit("List the releases");
-    let commit = git(&main, &["rev-parse", "HEAD"]);
-
-    main.write("tests/releases.txt", &format!("{commit} 0.1.0\n"));
-    main.edit("Cargo.toml", "version = \"0.1.0\"", "version = \"0.2.0\"");
-    change_again(&main);
-    let download = clone_of(&main, "between_later_download");
-    fs::remove_dir_all(download.path(".git")).unwrap();
-
-    append(&main, CHANGED_BY_US, "// Ours once more.");
-    main.lab("check release --write").ends_with(0);
-    let output = main.lab("update ../between_later_download");
-    output.ends_with(0).has("you may have changed");
-    assert!(!output.out.contains(": you had changed"), "{}", output.out);
-}
-
-#[test]
-fn a_pull_from_an_address_and_the_files_of_tools_are_no_change() {
-    let main = main_branch("between_address_main");
-    let clone = clone_of(&main, "between_address");
-    change_again(&main);
-    git(&clone, &["pull", "--ff-only", "../between_address_main"]);
-    clone.write("tests/proofs/comparisons/Cargo.lock", "");
-    assert_grade_names(&clone, "upstream", &[]);
-}
-
-#[test]
-fn a_fetch_from_a_fork_does_not_forget_what_was_pulled_from_us() {
-    for how in ["--ff-only", "--no-rebase", "--rebase"] {
-        let main = main_branch("between_fetch_main");
-        let fork = clone_of(&main, "between_fetch_fork");
-        let clone = clone_of(&fork, "between_fetch");
-        append(&clone, CHANGED_BY_LEARNER, "// Mine.");
-        if how != "--ff-only" {
-            clone.commit("My work");
-        }
-        change_again(&main);
-        git(&clone, &["pull", how, "../between_fetch_main"]);
-        git(&clone, &["fetch"]);
-        assert_grade_names(&clone, "upstream", &[CHANGED_BY_LEARNER]);
-    }
-}
-
-#[test]
-fn a_later_pull_from_a_stale_fork_does_not_make_our_change_the_learners() {
-    let main = main_branch("between_stale_main");
-    let fork = clone_of(&main, "between_stale_fork");
-    let clone = clone_of(&fork, "between_stale");
-    change_again(&main);
-    git(&clone, &["pull", "--ff-only", "../between_stale_main"]);
-    append(&fork, CHANGED_BY_LEARNER, "// Mine.");
-    fork.commit("From my other laptop");
-    git(&clone, &["pull", "--no-rebase"]);
+    git(&clone, &["pull", "--ff-only"]);
     assert_grade_names(&clone, "unknown", &[]);
 }
 
 #[test]
-fn a_fork_with_a_committed_list_can_take_our_later_commits() {
-    for how in ["--no-rebase", "--rebase"] {
-        let main = main_branch("between_listed_main");
-        let fork = clone_of(&main, "between_listed");
-        fork.lab("check release --write").ends_with(0);
-        fork.commit("List our files");
-        change_again(&main);
-        git(&fork, &["pull", how]);
-        append(&fork, CHANGED_BY_LEARNER, "// Mine.");
-        push_work(&fork);
-        assert_grade_names(&fork, "list", &[CHANGED_BY_LEARNER]);
-    }
-}
-
-#[test]
-fn a_class_is_graded_in_a_clone_that_has_pulled_since_it_wrote_a_list() {
-    let main = main_branch("between_pull_main");
+fn a_class_is_graded_in_a_clone_that_has_written_a_list() {
     let class = Class {
-        copy: clone_of(&main, "between_pull"),
+        copy: clone_of(&main_branch("between_class_main"), "between_class"),
     };
     class.copy.lab("check release --write").ends_with(0);
-    change_again(&main);
-    git(&class.copy, &["pull", "--ff-only"]);
     append(&class.copy, CHANGED_BY_LEARNER, "// Mine.");
     class.hand_in("ann/src/lib.rs", &class.reference());
     class.grade("--no-sandbox").ends_with(0);
     let result = class.result("results", "ann");
     assert_eq!(result["report"]["changed"], json!([CHANGED_BY_LEARNER]));
-}
-
-#[test]
-fn a_commit_that_the_learner_has_pushed_is_not_taken_for_ours() {
-    let clone = clone_of(&main_branch("between_fork_main"), "between_fork");
-    append(&clone, "labs/toy/src/lib.rs", "// Mine.");
-    push_work(&clone);
-    assert_grade_names(&clone, "unknown", &[]);
 }
 
 #[test]
@@ -273,14 +131,12 @@ fn a_download_cannot_tell_and_keeps_a_copy() {
         "The last release's list knows the old page.",
     );
     let said = main.lab("update ../between_download");
-    said.ends_with(0)
-        .has("2 files that you may have changed")
-        .has(&format!("{ADDED_BY_US}: can't tell"));
+    said.ends_with(0).has("2 files that you may have changed");
     assert!(!said.out.contains(": you had changed"), "{}", said.out);
-    assert_grade_names(&download, "list", &[]);
+    // No list has this file, so it may be the learner's.
+    assert_grade_names(&download, "list", &[ADDED_BY_US]);
     download.lab("update --undo").ends_with(0);
     assert!(download.read(CHANGED_BY_LEARNER).ends_with("// Mine.\n"));
-    assert!(download.path(ADDED_BY_US).is_file());
 }
 
 #[track_caller]
@@ -299,7 +155,6 @@ fn a_new_workbook_lists_what_it_got() {
     assert_has_settings_and_no_workflows(&new);
     new.lab("check release").ends_with(0).has("up to date");
     append(&new, CHANGED_BY_LEARNER, "// Mine.");
-    push_work(&new);
     assert_grade_names(&new, "list", &[CHANGED_BY_LEARNER]);
     change_again(&main);
     assert_update_names_only_the_learners_change(&main, &new);

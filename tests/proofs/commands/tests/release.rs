@@ -1,16 +1,11 @@
-//! `cargo lab release`, and what a release knows of earlier ones: `cargo lab check release` derives it from their commits, and `lab update` uses it.
+//! `cargo lab release`, and the lists of hashes that `lab update` and the grader use.
 
 use crate::support::Copy;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-const OLD_FILES: [&str; 4] = [
-    "dropped.md",
-    "dropped-changed.md",
-    "stays.md",
-    "stays-changed.md",
-];
+const OLD_FILES: [&str; 3] = ["dropped-changed.md", "stays.md", "stays-changed.md"];
 
 pub fn git(copy: &Copy, words: &[&str]) -> String {
     git_in(&copy.root, words)
@@ -52,9 +47,7 @@ fn second(name: &str) -> Copy {
     for file in ["Cargo.toml", "labs/toy/Cargo.toml"] {
         copy.edit(file, "version = \"0.1.0\"", "version = \"0.2.0\"");
     }
-    for file in &OLD_FILES[..2] {
-        fs::remove_file(copy.path(&format!("book/{file}"))).unwrap();
-    }
+    fs::remove_file(copy.path("book/dropped-changed.md")).unwrap();
     for file in ["stays.md", "stays-changed.md", "added.md"] {
         copy.write(&format!("book/{file}"), "New.\n");
     }
@@ -67,7 +60,6 @@ fn second(name: &str) -> Copy {
 #[test]
 fn an_update_removes_what_a_release_has_dropped_and_nothing_of_the_learner() {
     let (old, new) = (first("release_old"), second("release_new"));
-    assert!(!new.read("tests/earlier-files.txt").contains("tests/listed"));
     // As a download.
     fs::remove_dir_all(new.path(".git")).unwrap();
     let mine = [
@@ -85,12 +77,10 @@ fn an_update_removes_what_a_release_has_dropped_and_nothing_of_the_learner() {
     }
     let said = new.lab("update ../release_old");
     said.ends_with(0)
-        .has("kept      book/dropped-changed.md: yours")
-        .has("replaced  book/stays-changed.md: you had changed it")
-        .has("replaced  book/added.md: the release has a file with the same name")
+        .has("3 files that you may have changed")
         .has("removed   tests/listed/b.txt: you had changed it");
-    assert_eq!(said.out.matches("in the backup").count(), 3, "{}", said.out);
-    assert!(!old.path("book/dropped.md").exists() && !old.path("tests/listed/a.txt").exists());
+    assert_eq!(said.out.matches("in the backup").count(), 1, "{}", said.out);
+    assert!(!old.path("tests/listed/a.txt").exists());
     assert_eq!(
         old.read("labs/toy/tests/mine.rs"),
         "//! The second example.\n"
@@ -145,49 +135,6 @@ fn a_grader_does_not_take_an_earlier_releases_skeleton_for_work() {
     copy.write("in/bo/src/lib.rs", &(skeleton + "\npub fn own() {}\n"));
     copy.lab("course grade in toy --dry-run")
         .has("2 students: 1 to grade, 1 nothing handed in");
-}
-
-#[test]
-fn the_history_verifies_the_list_of_earlier_files() {
-    let copy = second("release_history");
-    let (file, releases) = ("tests/earlier-files.txt", "tests/releases.txt");
-    let (list, released) = (copy.read(file), copy.read(releases));
-    copy.edit(file, "book/dropped.md", "book/other.md");
-    copy.lab("check release")
-        .ends_with(1)
-        .has("differs from the released commits");
-    copy.write(file, &list);
-    copy.edit(releases, "0.1.0", "0.0.9");
-    copy.lab("check release")
-        .ends_with(1)
-        .has("doesn't have version 0.0.9");
-    copy.write(releases, &format!("{released}abcdef123 0.1.0\n"));
-    copy.lab("check release")
-        .ends_with(1)
-        .has("abcdef123, which isn't a commit");
-    copy.write(releases, &released);
-
-    copy.commit("Release again");
-    let shallow = Copy {
-        root: copy.path("shallow"),
-    };
-    git(
-        &copy,
-        &[
-            "clone",
-            "--quiet",
-            "--no-local",
-            "--depth",
-            "1",
-            ".",
-            "shallow",
-        ],
-    );
-    shallow
-        .lab("check release --write")
-        .ends_with(0)
-        .has("wasn't verified or written");
-    assert_eq!(shallow.read(file), list);
 }
 
 #[test]
@@ -259,7 +206,8 @@ fn a_release_has_its_list_and_the_next_commit_has_none() {
                 .ends_with(&format!("{commit} {version}\n"))
         );
         assert!(copy.read("Cargo.lock").contains(next));
-        assert!(!copy.read("tests/earlier-files.txt").contains(".github"));
+        let skeletons = copy.read("tests/earlier-skeletons.txt");
+        assert!(skeletons.contains("labs/toy/src/lib.rs"), "{skeletons}");
         assert_eq!(git(&copy, &["status", "--porcelain"]), "");
         copy.lab("check release")
             .ends_with(0)

@@ -1,21 +1,16 @@
 //! Implements `cargo lab check release`, which checks that the workbook has a new version number,
-//! and that its file lists are up to date.
-//!
-//! - `tests/release.sha256` has the hashes of the current files. A commit between releases doesn't
-//!   have this list.
-//! - `tests/earlier-*.txt` are generated from the released commits, so you need a clone with their
-//!   history to write or verify them.
+//! and that `tests/release.sha256` has the hashes of the current files. A commit between releases
+//! doesn't have that list.
 
 pub mod make;
 
 use crate::output::report;
 use lab::error::Error;
 use lab::style;
-use lab_core::report::grade;
 use lab_core::workbook::checksums::RELEASES;
-use lab_core::workbook::checksums::earlier::{self, Earlier};
+use lab_core::workbook::checksums::skeletons;
 use lab_core::workbook::checksums::version::Version;
-use lab_core::workbook::{Workbook, checksums, durable, git};
+use lab_core::workbook::{Workbook, checksums, git};
 use std::path::Path;
 
 struct Release {
@@ -42,15 +37,15 @@ impl Release {
     }
 }
 
-/// Checks the version and all the lists. With `write`, regenerates the lists first.
+/// Checks the version and the list. With `write`, regenerates the list first.
 pub fn check(workbook: &Workbook, write: bool) -> Result<bool, Error> {
-    // This comes first, because `tests/release.sha256` has the hashes of the files that it writes.
-    let ok = check_earlier_releases(workbook, write)?;
+    let ok = check_version(workbook)?;
     if write {
+        skeletons::append(&workbook.root)?;
         checksums::write(workbook)?;
     }
 
-    if !workbook.root.join(checksums::LIST).is_file()
+    if !checksums::has_list(&workbook.root)
         && workbook.root.join(checksums::LAST_RELEASE).is_file()
     {
         report(
@@ -74,13 +69,13 @@ pub fn check(workbook: &Workbook, write: bool) -> Result<bool, Error> {
 /// `tests/release.sha256` is only a warning here, because an instructor doesn't write it until
 /// their lab is finished.
 pub fn check_between_releases(workbook: &Workbook) -> Result<bool, Error> {
-    if workbook.root.join(checksums::LIST).is_file() {
+    if checksums::has_list(&workbook.root) {
         let changed = checksums::differing_from_list(workbook)?;
         if !changed.is_empty() {
             warn("stale", &stale_list_message(&changed));
         }
     }
-    check_earlier_releases(workbook, /* write */ false)
+    check_version(workbook)
 }
 
 /// Prints a line in the layout of [`report`], for something that neither passed nor failed.
@@ -99,23 +94,16 @@ fn stale_list_message(changed: &[String]) -> String {
     )
 }
 
-fn check_earlier_releases(workbook: &Workbook, write: bool) -> Result<bool, Error> {
-    let releases = read_releases(workbook)?;
-    match releases.iter().max_by_key(|release| &release.version) {
-        Some(last) => {
-            let version_ok = check_version(workbook, last);
-            let history_ok = check_history(workbook, &releases, write)?;
-            Ok(version_ok && history_ok)
-        }
-        None => Ok(true),
-    }
-}
-
 /// Checks that the version is higher than the last release's. It can't be equal: a commit can't
 /// list itself as released, so the current files always differ from that release.
-fn check_version(workbook: &Workbook, last: &Release) -> bool {
+fn check_version(workbook: &Workbook) -> Result<bool, Error> {
+    let releases = read_releases(workbook)?;
+    let last = releases.iter().max_by_key(|release| &release.version);
+    let Some(Release { commit, version }) = last else {
+        return Ok(true);
+    };
+
     let current = workbook.version();
-    let Release { commit, version } = last;
     let is_new = Version::parse(&current).is_some_and(|current| current > *version);
     let message = if is_new {
         format!("{current} follows release {version}")
@@ -125,85 +113,7 @@ fn check_version(workbook: &Workbook, last: &Release) -> bool {
              different files: raise the version in Cargo.toml"
         )
     };
-    report(is_new, "release", &message)
-}
-
-/// Checks `tests/earlier-*.txt` against the released commits. Passes with a warning if the git
-/// history isn't available.
-fn check_history(workbook: &Workbook, releases: &[Release], write: bool) -> Result<bool, Error> {
-    let (present, missing): (Vec<_>, Vec<_>) = releases
-        .iter()
-        .partition(|release| release.exists_in(&workbook.root));
-    let is_clone = grade::commit(workbook).is_some();
-    // A full clone that has some of the releases should have all of them.
-    if is_clone
-        && !present.is_empty()
-        && let Some(Release { commit, .. }) = missing.first()
-        && git::run(&workbook.root, &["rev-parse", "--is-shallow-repository"])? == "false"
-    {
-        let message = format!("{RELEASES} names {commit}, which isn't a commit in this repository");
-        return Ok(report(false, "release", &message));
-    }
-    if !is_clone || !missing.is_empty() {
-        warn(
-            "NOT RUN",
-            &format!(
-                "{} wasn't verified or written: this workbook doesn't have the git history of all \
-                 released commits",
-                earlier::FILE
-            ),
-        );
-        return Ok(true);
-    }
-
-    check_earlier_lists(workbook, releases, write)
-}
-
-/// Derives both `tests/earlier-*.txt` lists from the released commits, which must all be available,
-/// and compares them with the files.
-fn check_earlier_lists(
-    workbook: &Workbook,
-    releases: &[Release],
-    write: bool,
-) -> Result<bool, Error> {
-    let mut unlisted = Earlier::default();
-    let mut skeletons = Earlier::default();
-    for Release { commit, version } in releases {
-        let files = git::files(&workbook.root, commit, |_| true)?;
-        let actual = files
-            .get("Cargo.toml")
-            .and_then(|file| Version::from_manifest(&file.bytes));
-        if actual.as_ref() != Some(version) {
-            let message = format!("{RELEASES}: commit {commit} doesn't have version {version}");
-            return Ok(report(false, "release", &message));
-        }
-        unlisted.add(&files)?;
-        skeletons.add_skeletons(&files);
-    }
-
-    let mut ok = check_list(workbook, earlier::FILE, &unlisted, write)?;
-    ok &= check_list(workbook, earlier::SKELETONS, &skeletons, write)?;
-    Ok(ok)
-}
-
-fn check_list(
-    workbook: &Workbook,
-    file: &str,
-    expected: &Earlier,
-    write: bool,
-) -> Result<bool, Error> {
-    let path = workbook.root.join(file);
-    if write {
-        durable::replace(&path, expected.text().as_bytes())?;
-    }
-
-    let is_current = Earlier::read_file(&path)? == *expected;
-    let message = if is_current {
-        "matches the released commits"
-    } else {
-        "differs from the released commits; run `cargo lab check release --write` to update it"
-    };
-    Ok(report(is_current, "release", &format!("{file} {message}")))
+    Ok(report(is_new, "release", &message))
 }
 
 fn read_releases(workbook: &Workbook) -> Result<Vec<Release>, Error> {

@@ -9,7 +9,6 @@ pub mod screen;
 pub mod seed_key;
 
 use crate::limits::Enforced;
-use crate::workbook::checksums::baseline::Source;
 use crate::workbook::points::Points;
 use crate::workbook::verdict::LabResult;
 use serde::{Deserialize, Serialize};
@@ -27,9 +26,21 @@ pub struct Report {
     changed: Vec<String>,
     /// What the files were compared with to find `changed`.
     #[serde(default)]
-    baseline: Source,
+    baseline: Baseline,
     limits: Enforced,
     pub labs: Vec<LabResult>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Baseline {
+    /// The list of hashes that came with the workbook.
+    #[default]
+    List,
+    /// A commit in the user's clone. Only stored results from 0.7 or earlier have this.
+    Upstream,
+    /// The workbook has no list, so we can't tell the user's changes from ours.
+    Unknown,
 }
 
 impl Report {

@@ -34,14 +34,7 @@ impl Release {
     }
 
     /// Resets the labs in `files` to their skeletons, and adds the list of checksums.
-    pub fn new(files: Files) -> Result<Release, Error> {
-        let mut release = Release::without_list(files)?;
-        file_list::add(&mut release.files);
-        Ok(release)
-    }
-
-    /// Like [`Release::new`], but doesn't add the list of checksums.
-    pub fn without_list(mut files: Files) -> Result<Release, Error> {
+    pub fn new(mut files: Files) -> Result<Release, Error> {
         let solved_lab = |path: &String| {
             let (lab, rest) = path.strip_prefix("solutions/")?.split_once('/')?;
             rest.starts_with("src/").then(|| lab.to_string())
@@ -68,6 +61,7 @@ impl Release {
             files.extend(starter_tests.map(|file| (own_tests, file)));
             files.extend(skeleton);
         }
+        file_list::add(&mut files);
         Ok(Release { files, labs })
     }
 

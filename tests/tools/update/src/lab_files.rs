@@ -9,7 +9,6 @@ use crate::lent_code;
 use crate::merge::{Conflict, merge};
 use crate::originals::Originals;
 use crate::plan::{self, Plan, Step, same_contents};
-use crate::starter_code;
 use lab::archive::{self, File, Files};
 use lab::bundle::Release;
 use lab::error::Error;
@@ -136,7 +135,7 @@ impl LabPlanner<'_> {
             _ if yours.is_empty() => Ok(all_added(&new)),
             Ok(base) => {
                 let base = on_route_of(&yours, base.clone());
-                merge_without_breaking(&base, &yours, on_route_of(&yours, new))
+                merge_sources(&base, &yours, &on_route_of(&yours, new))
             }
             Err(error) => Err(format!(
                 "can't work out your starter code from solutions/{} ({error})",
@@ -192,18 +191,6 @@ fn all_added(new: &Files) -> Plan {
     new.iter()
         .map(|(path, file)| (path.clone(), Step::add(file.clone())))
         .collect()
-}
-
-/// Merges the sources, but leaves out any new starter code that may not compile with the learner's
-/// changes.
-fn merge_without_breaking(base: &Files, yours: &Files, mut new: Files) -> Result<Plan, String> {
-    let notes = starter_code::withhold(base, yours, &mut new);
-    let mut plan = merge_sources(base, yours, &new)?;
-    for (path, note) in notes {
-        let step = plan.entry(path).or_insert(Step::keep());
-        step.note = Some(note);
-    }
-    Ok(plan)
 }
 
 /// Decides what happens to each source file. An error tells the learner why the lab can't be

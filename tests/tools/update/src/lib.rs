@@ -28,7 +28,6 @@ mod planner;
 mod points;
 mod record;
 mod short_steps;
-mod starter_code;
 
 use lab::bundle::{self, Release};
 use lab::command_line::CommandLine;
@@ -227,7 +226,7 @@ fn print_notes(plan: &Plan) {
     if maybe_changed > 0 {
         style::put(&format!(
             "  replaced or removed {} that you may have changed. The update can't tell,\n  \
-             because this workbook had no list of its original files. The backup has a copy of \
+             because this workbook had no complete list of its files. The backup has a copy of \
              each.\n",
             style::count(maybe_changed, "file")
         ));

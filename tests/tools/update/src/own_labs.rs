@@ -9,7 +9,7 @@ use lab::file_list;
 use lab_core::workbook::generated::contents;
 use lab_core::workbook::manifest::{self, Lab};
 use lab_core::workbook::{LAB_PARENT_DIRS, checksums};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
@@ -21,18 +21,14 @@ impl OwnLabs {
     /// Finds the added labs. If `release` has a different lab with one of their names, that lab is
     /// removed from it, because the students' work and results are stored under the name.
     ///
-    /// `listed` is the workbook's list of file hashes. A handout never has added labs, because its
-    /// course chooses them.
-    pub fn find(
-        root: &Path,
-        release: &mut Release,
-        listed: &BTreeMap<String, String>,
-    ) -> Result<OwnLabs, Error> {
+    /// A handout never has added labs, because its course chooses them.
+    pub fn find(root: &Path, release: &mut Release) -> Result<OwnLabs, Error> {
         let mut own = OwnLabs { names: Vec::new() };
         if checksums::is_handed_out(root) {
             return Ok(own);
         }
 
+        let listed = checksums::listed(root)?;
         for name in manifest::lab_names(&root.join("tests/graded"))? {
             let path = format!("tests/graded/{name}/lab.toml");
             let Some(new) = release.files.get(&path) else {

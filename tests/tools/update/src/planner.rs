@@ -16,7 +16,7 @@ use std::path::Path;
 /// lab is removed from `release`.
 pub fn plan(root: &Path, release: &mut Release) -> Result<Plan, Error> {
     let originals = Originals::read(root, release)?;
-    let own_labs = OwnLabs::find(root, release, &originals.baseline.hashes)?;
+    let own_labs = OwnLabs::find(root, release)?;
     let is_ours = |path: &String| !release.is_learners(path) && !own_labs.contains(path);
 
     let mut plan = Plan::new();

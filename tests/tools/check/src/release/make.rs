@@ -4,25 +4,25 @@
 //! `tests/release.sha256`. The second starts the next version and renames that list, because any
 //! later change would make it stale.
 
-use super::{check_earlier_releases, read_releases};
+use super::{check_version, read_releases};
 use lab::command_line::CommandLine;
 use lab::error::Error;
 use lab::{archive, file_list, style};
 use lab_core::workbook::checksums::version::Version;
-use lab_core::workbook::checksums::{self, LAST_RELEASE, LIST, RELEASES};
+use lab_core::workbook::checksums::{self, LAST_RELEASE, LIST, RELEASES, skeletons};
 use lab_core::workbook::generated::{self, lock_file};
 use lab_core::workbook::{Workbook, durable, git};
 use std::path::Path;
 
-/// Makes the release. Returns `Ok(false)` without committing anything if the check of the earlier
-/// releases or a release job fails.
+/// Makes the release. Returns `Ok(false)` without committing anything if the version is
+/// already released or a job fails.
 pub fn run(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     let root = &workbook.root;
     let version = line.read(parse_version)?;
     let start = require_clean_head(root)?;
     check_can_release(workbook, &version)?;
 
-    if !check_earlier_releases(workbook, /* write */ false)? || !run_release_jobs(root)? {
+    if !check_version(workbook)? || !run_release_jobs(root)? {
         style::put("no release was made: every release job has to pass first\n");
         return Ok(false);
     }
@@ -128,6 +128,7 @@ fn commit_and_tag(workbook: &Workbook, version: &Version) -> Result<(), Error> {
 fn commit_release(workbook: &Workbook, version: &Version) -> Result<String, Error> {
     let root = &workbook.root;
     write_version(workbook, version)?;
+    skeletons::append(root)?;
     // Get the list from git, because the directory can also have files that git ignores.
     git::run(root, &["add", "--all"])?;
     let tree = git::run(root, &["write-tree"])?;
@@ -150,11 +151,6 @@ fn commit_next_version(
     let earlier = checksums::read_or_empty(&root.join(RELEASES))?;
     let releases = format!("{}\n{released} {version}\n", earlier.trim_end());
     durable::replace(&root.join(RELEASES), releases.trim_start().as_bytes())?;
-    if !check_earlier_releases(workbook, /* write */ true)? {
-        return Err(Error::Environment(format!(
-            "{RELEASES} doesn't match the git history"
-        )));
-    }
     commit(root, &format!("release: begin {next}")).map(drop)
 }
 

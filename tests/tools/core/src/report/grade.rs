@@ -9,7 +9,7 @@ use crate::report::seed_key::SeedKey;
 use crate::report::{Release, Report, junit, learner_tests, screen};
 use crate::run::testing::{self, Settings, Side};
 use crate::source::rules::Violations;
-use crate::workbook::checksums::baseline::{Baseline, Source};
+use crate::report::Baseline;
 use crate::workbook::manifest::{Lab, Stage, Test};
 use crate::workbook::points::Points;
 use crate::workbook::stage_set::StageSet;
@@ -121,7 +121,11 @@ fn grade(
         labs.push(grade_lab(workbook, lab, stages, format, key)?);
     }
 
-    let baseline = Baseline::find(&workbook.root)?;
+    let baseline = if checksums::has_list(&workbook.root) {
+        Baseline::List
+    } else {
+        Baseline::Unknown
+    };
     let report = Report {
         version: 1,
         workbook: Release {
@@ -132,8 +136,8 @@ fn grade(
         seed_key_id: key.id().to_string(),
         points: labs.iter().map(|lab| lab.points).sum(),
         max: labs.iter().map(|lab| lab.max).sum(),
-        baseline: baseline.source,
-        changed: checksums::changed_since(workbook, baseline)?,
+        baseline,
+        changed: checksums::changed(workbook)?,
         limits: Enforced::on_this_system(),
         labs,
     };
@@ -326,12 +330,8 @@ fn changed_files_note(report: &Report) -> String {
             0 => String::new(),
             more => format!(" and {more} more; `--format json` lists them all"),
         };
-        let since = match report.baseline {
-            Source::Upstream => "the upstream commit",
-            Source::List | Source::Unknown => "the release",
-        };
-        format!("  changed since {since}: {}{rest}\n", shown.join(", "))
-    } else if report.baseline == Source::Unknown {
+        format!("  changed since the release: {}{rest}\n", shown.join(", "))
+    } else if report.baseline == Baseline::Unknown {
         "  can't tell whether any provided files changed: this copy has no list of them\n".into()
     } else {
         String::new()

@@ -1,22 +1,20 @@
-//! Finds the files that the user has changed, by comparing their hashes with a [`baseline`].
+//! Finds the files that the user has changed, by comparing their hashes with a list.
 //!
 //! A release lists its hashes in [`LIST`], with a `HASH  PATH` line for each file. This detects
 //! accidents rather than cheating, because a student who edits a test can edit the list too. An
 //! instructor grades with their own copy.
 
-pub mod baseline;
-pub mod earlier;
+pub mod skeletons;
 pub mod version;
 
 use crate::workbook::Workbook;
 use crate::workbook::durable;
-use baseline::{Baseline, Source};
-use earlier::Earlier;
 use lab::archive;
 use lab::error::Error;
 pub use lab::file_list::LIST;
 use lab::file_list::{self, Hashes};
 pub use lab::root::{HANDED_OUT, is_handed_out};
+use skeletons::Skeletons;
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::fs;
@@ -61,10 +59,15 @@ fn affects_results(path: &str) -> bool {
 }
 
 /// Returns true if the file is in a directory that a learner isn't asked to edit.
-pub fn is_provided(path: &str) -> bool {
+fn is_provided(path: &str) -> bool {
     PROVIDED_DIRS
         .iter()
         .any(|dir| Path::new(path).starts_with(dir))
+}
+
+/// Returns false for a clone or a download between two releases.
+pub fn has_list(root: &Path) -> bool {
+    root.join(LIST).is_file()
 }
 
 /// Reads the list of the workbook at `root`. A missing list counts as empty.
@@ -93,25 +96,18 @@ pub fn read_or_empty(path: &Path) -> Result<String, Error> {
 }
 
 /// Returns the sorted paths of the provided files and cargo settings that we know the user has
-/// changed, added or removed.
+/// changed, added or removed. Between releases there's no list, so we don't know of any.
 pub fn changed(workbook: &Workbook) -> Result<Vec<String>, Error> {
-    changed_since(workbook, Baseline::find(&workbook.root)?)
-}
-
-/// Like [`changed`], for a caller that already has the baseline.
-pub fn changed_since(workbook: &Workbook, mut baseline: Baseline) -> Result<Vec<String>, Error> {
-    match baseline.source {
+    let root = &workbook.root;
+    if has_list(root) {
+        let mut before = listed(root)?;
+        before.retain(|path, _| affects_results(path));
+        differing(workbook, &before, &hashes_affecting_results(root)?)
+    } else if is_handed_out(root) {
         // Every handout comes with a list, so someone must have removed it.
-        Source::Unknown if is_handed_out(&workbook.root) => Ok(vec![LIST.to_string()]),
-        Source::Unknown => Ok(Vec::new()),
-        Source::List | Source::Upstream => {
-            baseline.hashes.retain(|path, _| affects_results(path));
-            differing(
-                workbook,
-                &baseline.hashes,
-                &hashes_affecting_results(&workbook.root)?,
-            )
-        }
+        Ok(vec![LIST.to_string()])
+    } else {
+        Ok(Vec::new())
     }
 }
 
@@ -125,12 +121,12 @@ pub fn differing_from_list(workbook: &Workbook) -> Result<Vec<String>, Error> {
 }
 
 fn differing(workbook: &Workbook, before: &Hashes, current: &Hashes) -> Result<Vec<String>, Error> {
-    let earlier = Earlier::read(&workbook.root)?;
+    let skeletons = Skeletons::read(&workbook.root)?;
     // A lab's directory from an earlier release has a different manifest, or none at all.
     let is_old_lab_manifest = |path: &str| match path.split('/').collect::<Vec<_>>()[..] {
         ["labs", lab, "Cargo.toml"] if workbook.lab(lab).is_ok() => current
             .get(path)
-            .is_none_or(|hash| earlier.contains(path, hash)),
+            .is_none_or(|hash| skeletons.contains(path, hash)),
         _ => false,
     };
     let is_same = |path: &str| match (before.get(path), current.get(path)) {

@@ -20,7 +20,6 @@ use lab_core::build::build_folder;
 use lab_core::exec::sandbox::{LIBRARY_CACHE, Sandbox};
 use lab_core::exec::temporary;
 use lab_core::source::learner_sources::Files;
-use lab_core::workbook::checksums::baseline::Baseline;
 use lab_core::workbook::durable::{self, Claim};
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::tables::read_table;
@@ -148,7 +147,6 @@ impl CleanCopy {
             }
         }
 
-        Baseline::find(&workbook.root)?.write_into(&root)?;
         program::add(workbook.lab(&self.lab)?, &self.stages, hidden, &root)?;
         let temp = self.temp_dir();
         fs::create_dir_all(&temp).map_err(Error::file("create", &temp))

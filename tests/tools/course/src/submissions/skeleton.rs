@@ -10,7 +10,7 @@ use lab::route::Route;
 use lab::rust_text;
 use lab_core::source::learner_sources::{self, Files};
 use lab_core::workbook::checksums;
-use lab_core::workbook::checksums::earlier::{self, Earlier};
+use lab_core::workbook::checksums::skeletons::Skeletons;
 use lab_core::workbook::{PROOFS, Workbook};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,7 +48,7 @@ pub struct Skeleton {
     /// The names of the functions in each file.
     functions: BTreeMap<PathBuf, BTreeSet<String>>,
     /// The hashes of the starter files of earlier releases.
-    earlier_releases: Earlier,
+    earlier_releases: Skeletons,
 }
 
 /// One copy of the lab, with any files that the student didn't submit taken from the skeleton.
@@ -87,7 +87,7 @@ impl Skeleton {
             other_labs: names.filter(|other| other != lab).collect(),
             provided_dirs: provided_dirs(&workbook.root, lab)?,
             functions: functions.collect(),
-            earlier_releases: Earlier::read_file(&workbook.root.join(earlier::SKELETONS))?,
+            earlier_releases: Skeletons::read(&workbook.root)?,
         })
     }
 
