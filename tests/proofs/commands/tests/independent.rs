@@ -159,35 +159,3 @@ fn a_crate_that_the_lab_lacks_is_explained_without_cargo_add() {
         assert!(!said.err.contains("cargo add"), "{said:?}");
     }
 }
-
-#[test]
-fn work_from_an_earlier_release_is_graded_on_the_stages_that_it_had() {
-    let class = Class::new("independent_added_later");
-    let copy = &class.copy;
-    make_independent(copy);
-    copy.edit(
-        "tests/graded/toy/lab.toml",
-        "number = 2",
-        "number = 2\nadded_later = true",
-    );
-    copy.lab("grade toy").has("30 of 30 points");
-    let library = "pub mod sums;\nmod shared;\npub use sums::sum;\n";
-    copy.write("labs/toy/src/lib.rs", library);
-    fs::remove_file(copy.path("labs/toy/src/big.rs")).unwrap();
-    assert_eq!(
-        stages(copy.lab("grade toy --format json").ends_with(0)),
-        ["10"]
-    );
-
-    for (file, text) in [("lib", library), ("sums", SUMS), ("shared", SHARED)] {
-        class.hand_in(&format!("ann/src/{file}.rs"), text);
-    }
-    let grade = |options| class.grade(&format!("--no-sandbox {options}"));
-    grade("")
-        .has("an earlier release")
-        .has("ann  10 of 10 points");
-    grade("--stages 1-2").has("ann  10 of 30 points");
-    // One student cannot lower the maximum by deleting a stage that the class has received.
-    class.hand_in("bo/big.rs", BIG);
-    grade("").has("ann  10 of 30 points");
-}

@@ -169,19 +169,6 @@ impl Workbook {
             .unwrap_or_else(|| StageSet::all(lab))
     }
 
-    /// Like [`Workbook::assigned`], but without an assignment, a lab that was started in an earlier
-    /// release only has the stages of that release.
-    pub fn graded(&self, lab: &Lab) -> StageSet {
-        let dir = self.lab_folder(&lab.name);
-        match std::fs::read_to_string(dir.join("src/lib.rs")) {
-            Ok(library) if !self.catalogue.assignments.current.contains_key(&lab.name) => {
-                StageSet::handed_out(lab, &library, |file| dir.join(file).exists())
-            }
-            // If `lib.rs` is unreadable, the build will report it.
-            _ => self.assigned(lab),
-        }
-    }
-
     /// Returns the directory that the learner edits.
     pub fn lab_folder(&self, lab: &str) -> PathBuf {
         match &self.hunt {

@@ -85,18 +85,17 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     }
     submissions::name_rows(&mut class);
 
-    // If nobody chose the stages, count the ones that the class was given.
+    // If nobody chose the stages, count the ones that the stored results count.
     let is_assigned = workbook
         .catalogue
         .assignments
         .current
         .contains_key(&lab.name);
-    if options.stages.is_none() && !is_assigned {
-        stages = earlier
-            .as_ref()
-            .and_then(|earlier| earlier.counted_stages(out))
-            .unwrap_or_else(|| infer_stages(lab, &class, &skeleton, options))
-            .validate(lab)?;
+    if options.stages.is_none()
+        && !is_assigned
+        && let Some(counted) = earlier.as_ref().and_then(|earlier| earlier.counted_stages(out))
+    {
+        stages = counted.validate(lab)?;
     }
 
     // Note everyone's uploads before we narrow the class to this run's rows.
@@ -236,84 +235,4 @@ fn select_rows(
         }
     }
     Ok(names)
-}
-
-/// Works out from the submissions which stages the class was given, since its release may have had
-/// fewer than ours. We look at the whole class, even in a shard, so that everyone has the same
-/// maximum.
-fn infer_stages(lab: &Lab, class: &[Student], skeleton: &Skeleton, options: &Grade) -> StageSet {
-    let all = StageSet::all(lab);
-    if !lab.stages.iter().any(|stage| stage.added_later) {
-        return all;
-    }
-
-    // Start with the stages that even an empty submission implies.
-    let mut found = StageSet::handed_out(lab, "", |_| false);
-    // A submission of a few files doesn't show what else the student was given.
-    let mut has_complete_copy = false;
-    for student in class {
-        let Outcome::Grade(copies) = selection::select(student, skeleton, options.tries).outcome
-        else {
-            continue;
-        };
-        for (_, work) in copies {
-            has_complete_copy |= !work.is_partial();
-            let lib_rs = work.handed_in.get(Path::new("src/lib.rs"));
-            let lib_rs = String::from_utf8_lossy(lib_rs.map_or(&[], |path| &work.files[path]));
-            found = found.union(StageSet::handed_out(lab, &lib_rs, |path| {
-                work.handed_in.contains(path)
-            }));
-        }
-    }
-
-    if found == all {
-        return all;
-    }
-    if !has_complete_copy {
-        style::put(
-            "the submissions don't show which release they're from, so all stages count; use \
-             `--stages` to count only the ones the class had\n",
-        );
-        return all;
-    }
-    let stages = found.describe();
-    style::put(&format!(
-        "the submissions are from an earlier release, so they're graded on its {stages}; use \
-         `--stages {all}` to count every stage\n"
-    ));
-    found
-}
-
-/// Scans the submissions directory, skipping the instructor's own files.
-fn take_inventory(
-    options: &Grade,
-    skeleton: &Skeleton,
-    known_digests: &BTreeSet<String>,
-) -> Result<inventory::Inventory, Error> {
-    let instructor_files: Vec<(&Path, &str)> = [
-        (Some(&options.output.dir), "it is the results directory"),
-        (options.roster.as_ref(), "it is the roster"),
-        (options.seed_key.as_ref(), "it is the seed key"),
-    ]
-    .into_iter()
-    .filter_map(|(path, reason)| Some((path?.as_path(), reason)))
-    .collect();
-
-    inventory::take(
-        &options.submissions,
-        options.names.as_ref(),
-        &instructor_files,
-        skeleton,
-        known_digests,
-    )
-}
-
-fn print_intro(course: &Course, earlier: Option<&Course>, restored_options: &[String], out: &Path) {
-    course.announce(earlier, out);
-    for option in restored_options {
-        style::put(&format!("  as in the last run: {option}\n"));
-    }
-    for skipped in &course.skipped {
-        print_escaped(&format!("skipped {}: {}\n", skipped.entry, skipped.reason));
-    }
 }

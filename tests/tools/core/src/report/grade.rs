@@ -76,13 +76,13 @@ pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
         Some(named) => {
             let stages = named
                 .stages(args.stages.as_deref())?
-                .unwrap_or_else(|| workbook.graded(named.lab));
+                .unwrap_or_else(|| workbook.assigned(named.lab));
             vec![(named.lab, stages)]
         }
         None => workbook
             .labs
             .iter()
-            .map(|lab| (lab, workbook.graded(lab)))
+            .map(|lab| (lab, workbook.assigned(lab)))
             .collect::<Vec<_>>(),
     };
     grade(workbook, &labs, args.format, &key)

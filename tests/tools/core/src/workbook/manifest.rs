@@ -131,10 +131,6 @@ pub struct Stage {
     pub before: Option<String>,
     /// A word such as `easy`. The book's contents show it in place of the stage's number.
     pub difficulty: Option<String>,
-    /// Whether an earlier release had this lab without the stage and its `files`. Work that was
-    /// started in that release is graded without the stage.
-    #[serde(default)]
-    pub added_later: bool,
     /// Whether the stage's tests run even if the code reads a real clock. Only the grader sets this.
     #[serde(default)]
     pub allows_real_clocks: bool,

@@ -5,7 +5,6 @@ use lab::error::Error;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
-use std::path::Path;
 use std::str::FromStr;
 
 /// One or more stages of a lab. It's serialized in its text form.
@@ -20,20 +19,6 @@ impl StageSet {
 
     pub fn only(stage: u32) -> StageSet {
         StageSet(BTreeSet::from([stage]))
-    }
-
-    /// Returns the stages that a copy of the lab came with. A stage that was added in a later
-    /// release only counts if the copy has one of its files, or if `library` (the text of its
-    /// `lib.rs`) declares that module.
-    pub fn handed_out(lab: &Lab, library: &str, has_file: impl Fn(&Path) -> bool) -> StageSet {
-        let is_present = |file: &Path| {
-            let module = file.file_stem().unwrap_or_default().to_string_lossy();
-            has_file(file) || library.contains(&format!("mod {module}"))
-        };
-        let stages = lab.stages.iter().filter(|stage| {
-            !stage.added_later || stage.files.iter().map(Path::new).any(is_present)
-        });
-        StageSet(stages.map(|stage| stage.number()).collect())
     }
 
     pub fn union(mut self, other: StageSet) -> StageSet {
