@@ -31,8 +31,6 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 const MAGIC: [u8; 4] = *b"ndw2";
-/// The hello of nodes up to release 0.5.0, which don't know about statuses and acks.
-const OLD_MAGIC: [u8; 4] = *b"ndw1";
 /// Takes the place of a message's length.
 const STATUS: u32 = u32::MAX;
 const ACK: u8 = 0;

@@ -104,10 +104,10 @@ fn a_frame_that_is_too_long_or_no_message_ends_its_connection_only() {
         tokio::task::spawn_local(async move { serving.listen(listener, MAX_FRAME).await });
         let bad: [&[u8]; 3] = [
             b"GET / HTTP/1.1\r\n\r\n",
-            b"ndw1\x01\0\0\0\xff\xff\xff\xff",
+            b"ndw2\x01\0\0\0\xfe\xff\xff\xff",
             {
                 // Two bytes where one is a whole message.
-                b"ndw1\x01\0\0\0\x02\0\0\0\x01\x01"
+                b"ndw2\x01\0\0\0\x02\0\0\0\x01\x01"
             },
         ];
         for bytes in bad {
@@ -115,10 +115,10 @@ fn a_frame_that_is_too_long_or_no_message_ends_its_connection_only() {
             stream.write_all(bytes).await.expect("writes");
             let mut rest = Vec::new();
             let end = stream.read_to_end(&mut rest).await;
-            assert!(matches!(end, Ok(0) | Err(_)), "{end:?}");
+            assert!(rest.iter().all(|byte| *byte == 0), "only acks: {end:?}");
         }
         let mut good = TcpStream::connect(&socket).await.expect("connects");
-        for byte in b"ndw1\x01\0\0\0\x01\0\0\0\x2a" {
+        for byte in b"ndw2\x01\0\0\0\x01\0\0\0\x2a" {
             good.write_all(&[*byte]).await.expect("writes");
         }
         until(|| two.view().heard == [(Addr(1), 42)]).await;
@@ -210,28 +210,12 @@ fn a_peer_gets_receipts_while_its_bytes_arrive() {
 }
 
 #[test]
-fn a_peer_that_only_knows_the_old_hello_gets_its_messages() {
-    local(async {
-        let (listener, socket) = listener().await;
-        let one = node_at(1, &[(2, &socket)]);
-        assert_eq!(one.call(Op::Greet(Addr(2), 7)).await, Ok(7));
-        drop(hello_on(&listener).await);
-        let (mut stream, hello) = hello_on(&listener).await;
-        assert_eq!(&hello, b"ndw1\x01\0\0\0");
-        drop(hello_on(&listener).await);
-        assert_eq!(next_frame(&mut stream).await, [7]);
-    });
-}
-
-#[test]
-fn a_peer_that_hung_up_only_once_gets_the_new_hello() {
+fn a_peer_that_hung_up_gets_another_hello() {
     local(async {
         let (listener, socket) = listener().await;
         let _one = node_at(1, &[(2, &socket)]);
         drop(hello_on(&listener).await);
-        let (mut old, _) = hello_on(&listener).await;
         next_frame(&mut welcome(&listener).await).await;
-        assert!(old.read_u8().await.is_err(), "it's closed unused");
     });
 }
 

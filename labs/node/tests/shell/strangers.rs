@@ -135,12 +135,3 @@ fn a_member_stops_if_a_stranger_makes_it_commit_its_own_number() {
         assert!(why.contains(wanted), "{why}");
     });
 }
-
-#[test]
-fn a_member_with_the_old_hello_may_lead() {
-    local(async {
-        let (member, stream) = member(b"ndw1\x01\0\0\0").await;
-        assert_eq!(member.call(Op::Vote(7)).await, Ok(7));
-        assert_eq!(heard(&member, stream, &[message(LEAD)]).await, [LEAD]);
-    });
-}

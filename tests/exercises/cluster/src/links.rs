@@ -25,9 +25,14 @@ const OLDEST: Duration = ms(700);
 const STALL: Duration = ms(200);
 /// Further messages on one link are lost.
 const IN_FLIGHT: usize = 4096;
-/// Starts a connection that carries nothing but messages. A node first tries a hello that asks for receipts, and falls back to this one
-/// if we hang up. We don't need receipts, because the links' faults happen in here and never stall a socket.
-const PLAIN_HELLO: &[u8] = b"ndw1";
+
+// The parts of `node::shell`'s protocol that aren't messages.
+const HELLO: &[u8] = b"ndw2";
+/// Takes the place of a length, and is followed by the sender's cluster number. No node here has one, so we don't forward it.
+const STATUS: u32 = u32::MAX;
+const STATUS_BYTES: usize = 9;
+/// A sender that doesn't get these opens a new connection.
+const ACK: u8 = 0;
 
 /// The state of both directions between two nodes.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,14 +65,21 @@ pub async fn serve(cluster: Rc<Cluster>, to: Addr, listener: TcpListener) {
 async fn receive(cluster: Rc<Cluster>, to: Addr, stream: TcpStream) -> io::Result<()> {
     let (mut reader, mut hello) = (BufReader::new(stream), [0; 8]);
     reader.read_exact(&mut hello).await?;
-    if !hello.starts_with(PLAIN_HELLO) {
+    if !hello.starts_with(HELLO) {
         return Ok(());
     }
     let [_, _, _, _, from @ ..] = hello;
     let (from, (queue, frames)) = (Addr(u32::from_le_bytes(from)), mpsc::channel(IN_FLIGHT));
     spawn_local(deliver(cluster.clone(), to, hello, frames));
+    reader.write_u8(ACK).await?;
     loop {
         let length = reader.read_u32_le().await?;
+        // A status arrives several times a second, even on an idle link.
+        if length == STATUS {
+            reader.read_exact(&mut [0; STATUS_BYTES]).await?;
+            reader.write_u8(ACK).await?;
+            continue;
+        }
         let link = cluster
             .link(from, to)
             .filter(|_| length as usize <= ShellConfig::new(to).max_frame);

@@ -1,7 +1,7 @@
 //! The receiving side of the [peer protocol](super): reads frames, delivers their messages to the
 //! node, and sends acks.
 
-use super::{ACK, BATCH_BYTES, MAGIC, OLD_MAGIC, STATUS, TICK, read_status};
+use super::{ACK, BATCH_BYTES, MAGIC, STATUS, TICK, read_status};
 use crate::shell::{ClusterNumber, Shell};
 use crate::{Addr, Node};
 use std::cell::Cell;
@@ -43,21 +43,20 @@ async fn serve<N: Node>(
     let mut reader = BufReader::with_capacity(BATCH_BYTES, reader);
     let mut magic = [0; 4];
     reader.read_exact(&mut magic).await?;
-    if magic != MAGIC && magic != OLD_MAGIC {
+    if magic != MAGIC {
         return Err(io::ErrorKind::InvalidData.into());
     }
 
     let incoming = Incoming {
         shell,
         from: Addr(reader.read_u32_le().await?),
-        is_old: magic == OLD_MAGIC,
         max_frame,
         has_read: Cell::new(true),
         is_waiting: Cell::new(false),
     };
     tokio::select! {
         biased;
-        result = incoming.send_acks(writer), if !incoming.is_old => result,
+        result = incoming.send_acks(writer) => result,
         result = incoming.read_frames(reader) => result,
     }
 }
@@ -66,8 +65,6 @@ async fn serve<N: Node>(
 struct Incoming<N: Node> {
     shell: Shell<N>,
     from: Addr,
-    /// Whether it started with [`OLD_MAGIC`], so that it has neither statuses nor acks.
-    is_old: bool,
     max_frame: usize,
     /// Whether any bytes have arrived since the last ack.
     has_read: Cell<bool>,
@@ -99,7 +96,7 @@ impl<N: Node> Incoming<N> {
         loop {
             let len = reader.read_u32_le().await?;
             self.has_read.set(true);
-            let msg = if len == STATUS && !self.is_old {
+            let msg = if len == STATUS {
                 theirs = read_status(&mut reader).await?;
                 None
             } else {
@@ -119,7 +116,6 @@ impl<N: Node> Incoming<N> {
                     stranger.report();
                     is_reported = true;
                 }
-                (None, Some(msg)) if self.is_old => shell.deliver(from, msg),
                 (None, Some(msg)) => shell.deliver_checked(from, theirs, msg),
                 _ => {}
             }

@@ -5,7 +5,7 @@
 //! *next to* the old one, and switch if only the new one responds. A peer that's merely slow
 //! doesn't respond on either, so it keeps its connection and the frames in it.
 
-use super::{ACK, BATCH_BYTES, Frame, MAGIC, OLD_MAGIC, TICK, write_status};
+use super::{ACK, BATCH_BYTES, Frame, MAGIC, TICK, write_status};
 use crate::Addr;
 use crate::shell::ClusterNumber;
 use std::cell::Cell;
@@ -26,20 +26,12 @@ const ACK_TIMEOUT: Duration = Duration::from_secs(2);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a peer may take to respond to the hello.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(4);
-/// A peer on the old protocol, which has no acks, gets a new connection if a write takes this long.
-const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The sending side of the protocol for one peer, across reconnections.
 pub(super) struct Link {
     pub me: Addr,
     pub socket: String,
     pub cluster: Rc<Cell<ClusterNumber>>,
-}
-
-struct Connection {
-    stream: TcpStream,
-    /// Whether it started with [`OLD_MAGIC`], so that it has neither statuses nor acks.
-    is_old: bool,
 }
 
 impl Link {
@@ -61,42 +53,23 @@ impl Link {
         }
     }
 
-    /// Connects with the current protocol, or with the old one if the peer hangs up on it twice.
-    async fn connect(&self) -> io::Result<Connection> {
-        if let Some(connection) = self.greet().await? {
-            return Ok(connection);
-        }
-        let stream = self.open(OLD_MAGIC).await?;
-        // A proxy also hangs up while its server is down. If the server came back in between, it
-        // must not take us for a node that can't name its cluster.
-        Ok(self.greet().await?.unwrap_or(Connection {
-            stream,
-            is_old: true,
-        }))
-    }
-
-    /// Connects with the current protocol, and waits for the first ack. Returns `None` if the peer
-    /// hangs up, which it does if it only knows [`OLD_MAGIC`].
-    async fn greet(&self) -> io::Result<Option<Connection>> {
-        let mut stream = self.open(MAGIC).await?;
-        match timeout(HELLO_TIMEOUT, stream.read_u8()).await? {
-            Ok(ACK) => Ok(Some(Connection {
-                stream,
-                is_old: false,
-            })),
+    /// Connects, and waits for the first ack.
+    async fn connect(&self) -> io::Result<TcpStream> {
+        let mut stream = self.open().await?;
+        match timeout(HELLO_TIMEOUT, stream.read_u8()).await?? {
+            ACK => Ok(stream),
             // While a peer on this machine is down, the system may pick the peer's port for our
             // end, and connect the socket to itself. Keeping it would block the peer's restart.
-            Ok(_) => Err(io::ErrorKind::InvalidData.into()),
-            Err(_) => Ok(None),
+            _ => Err(io::ErrorKind::InvalidData.into()),
         }
     }
 
     /// Connects and sends the hello.
-    async fn open(&self, magic: [u8; 4]) -> io::Result<TcpStream> {
+    async fn open(&self) -> io::Result<TcpStream> {
         for addr in lookup_host(&self.socket).await? {
             if let Ok(Ok(mut stream)) = timeout(CONNECT_TIMEOUT, TcpStream::connect(addr)).await {
                 stream.set_nodelay(true)?;
-                let hello = [magic, self.me.0.to_le_bytes()];
+                let hello = [MAGIC, self.me.0.to_le_bytes()];
                 stream.write_all(hello.as_flattened()).await?;
                 return Ok(stream);
             }
@@ -107,25 +80,24 @@ impl Link {
     /// Writes frames until their queue is closed (`Ok`) or the connection breaks.
     async fn forward(
         &self,
-        mut current: Connection,
+        mut current: TcpStream,
         frames: &mut Receiver<Frame>,
     ) -> io::Result<()> {
         loop {
-            let (reader, writer) = current.stream.split();
+            let (reader, writer) = current.split();
             current = tokio::select! {
                 biased;
-                result = self.write_frames(writer, current.is_old, frames) => return result,
-                next = self.read_acks(reader, current.is_old) => next?,
+                result = self.write_frames(writer, frames) => return result,
+                next = self.read_acks(reader) => next?,
             };
         }
     }
 
-    /// Writes queued frames in batches. Unless the peer `is_old`, it also writes a status on a
-    /// tick, and before the next frame once our cluster number changes.
+    /// Writes queued frames in batches. It also writes a status on a tick, and before the next
+    /// frame once our cluster number changes.
     async fn write_frames(
         &self,
         mut writer: WriteHalf<'_>,
-        is_old: bool,
         frames: &mut Receiver<Frame>,
     ) -> io::Result<()> {
         let mut ticks = interval(TICK);
@@ -139,11 +111,11 @@ impl Link {
                     None => return Ok(()),
                     frame => frame,
                 },
-                _ = ticks.tick(), if !is_old => None,
+                _ = ticks.tick() => None,
             };
 
             let cluster = self.cluster.get();
-            if !is_old && (next.is_none() || announced != Some(cluster)) {
+            if next.is_none() || announced != Some(cluster) {
                 write_status(&mut bytes, cluster);
                 announced = Some(cluster);
             }
@@ -154,29 +126,25 @@ impl Link {
                 }
             }
 
-            if is_old {
-                timeout(WRITE_TIMEOUT, writer.write_all(&bytes)).await??;
-            } else {
-                writer.write_all(&bytes).await?;
-            }
+            writer.write_all(&bytes).await?;
             bytes.clear();
         }
     }
 
     /// Reads until the connection breaks, or until there's a better one, which it returns.
-    async fn read_acks(&self, mut reader: ReadHalf<'_>, is_old: bool) -> io::Result<Connection> {
+    async fn read_acks(&self, mut reader: ReadHalf<'_>) -> io::Result<TcpStream> {
         loop {
             tokio::select! {
                 biased;
                 ack = reader.read_u8() => ack?,
-                next = self.replacement(), if !is_old => return Ok(next),
+                next = self.replacement() => return Ok(next),
             };
         }
     }
 
     /// Waits for [`ACK_TIMEOUT`], and then opens a new connection. Every ack on the current
     /// connection cancels this future.
-    async fn replacement(&self) -> Connection {
+    async fn replacement(&self) -> TcpStream {
         sleep(ACK_TIMEOUT).await;
         loop {
             if let Ok(connection) = self.connect().await {

@@ -342,8 +342,8 @@ fn nonsense_ends_its_own_connection_only() {
         let client = cluster[0].client;
         let peer = cluster[0].peer;
         // A hello in the name of member 2, then a length of 4 GB, then one that decodes to nothing.
-        let hello = [&b"ndw1"[..], &2u32.to_le_bytes()].concat();
-        let long = [&hello[..], &u32::MAX.to_le_bytes()].concat();
+        let hello = [&b"ndw2"[..], &2u32.to_le_bytes()].concat();
+        let long = [&hello[..], &(u32::MAX - 1).to_le_bytes()].concat();
         let empty = [&hello[..], &3u32.to_le_bytes(), &[255, 255, 255]].concat();
         for (port, bytes) in [
             (client, b"GET / HTTP/1.1\r\n\r\n".to_vec()),
