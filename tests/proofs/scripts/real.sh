@@ -88,9 +88,7 @@ labs=${*:-$(bash tests/proofs/scripts/labs.sh)} || exit 1
 for lab in $labs; do
   [ -d "tests/graded/$lab" ] || { echo "real: there is no lab $lab" >&2 && exit 2; }
   case $mode in
-  # `--write`, `--recorded` and `--inputs` are options of earlier releases.
-  "" | --write | --recorded) every_check ;;
-  --inputs) cargo jobs --inputs "server-$lab" || exit ;;
+  "") every_check ;;
   --one-client) one_client ;;
   --recordings) check "the recording" real "$lab" recorded ;;
   --postgresql-18) check "on PostgreSQL 18" on_postgresql_18 ;;

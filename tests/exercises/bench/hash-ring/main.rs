@@ -4,11 +4,6 @@
 
 #[path = "../compare.rs"]
 mod compare;
-// No handout has this module, and the formatter would look for it.
-#[rustfmt::skip]
-#[cfg(feature = "peers")]
-#[path = "../../../proofs/comparisons/forward.rs"]
-mod peers;
 
 #[cfg(feature = "hash-ring-reference")]
 #[path = "."]
@@ -25,8 +20,6 @@ mod yours {
 }
 
 fn main() {
-    #[cfg(feature = "peers")]
-    peers::main();
     #[allow(unused_mut)] // a handout can lack the reference
     let mut cases = compare::Cases::default();
     #[cfg(feature = "hash-ring-reference")]

@@ -89,7 +89,7 @@ fn told(said: &Said) -> usize {
 fn a_check_writes_no_record_and_runs_every_bug_each_time() {
     let copy = toy("check_recorded");
     copy.commit("The workbook");
-    for line in ["check toy --write", "check toy --recorded"] {
+    for line in ["check toy --write", "check toy --sample"] {
         let said = copy.lab(line);
         said.ends_with(0)
             .has("red        toy: 7 tests, none passes untouched (7 to do)")

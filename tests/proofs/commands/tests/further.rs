@@ -124,7 +124,7 @@ fn the_check_of_ci_runs_a_sample() {
     copy.lab("check toy --sample")
         .has("toy: 1 further wrong solutions, all caught");
     only("L1");
-    copy.lab("check toy --recorded")
+    copy.lab("check toy --sample")
         .ends_with(1)
         .has("toy: not caught: L1");
 }

@@ -53,23 +53,6 @@ fn order_and_programs_come_from_lab_toml() {
 }
 
 #[test]
-fn a_stored_workbook_stays_in_the_lab_that_used_to_be_first() {
-    let copy = Copy::of_the_workbook("earlier_order");
-    let manifest = copy.read(MANIFEST).replace("order = 1", "order = 2");
-    let manifest = manifest.replace("lab = \"toy\"", "lab = \"hash-ring\"");
-    copy.write("tests/graded/hash-ring/lab.toml", &manifest);
-    let stored = r#"{"version":1,"current":null,"labs":{"hash-ring":{"1":{"tests":{}}}}}"#;
-    copy.write(".lab/progress.json", stored);
-    copy.lab("next").has("now at hash-ring 1");
-    // A new workbook in which the same lab was only tried.
-    copy.write(
-        ".lab/progress.json",
-        &stored.replace("null", "null,\"in_lab_order\":true"),
-    );
-    copy.lab("next").has("now at toy 1");
-}
-
-#[test]
 fn cargo_in_the_labs_folder_tests_the_learners_code_and_a_broken_manifest_is_restored() {
     let copy = Copy::of_the_workbook("own_folder");
     let runs_the_skeleton = || {

@@ -85,8 +85,7 @@ impl Check {
             _ => Check::Labs(LabOptions {
                 lab: line.word(0),
                 write: write(),
-                // `--recorded` is an older name. `|` marks both flags as read.
-                sample: line.flag("sample") | line.flag("recorded"),
+                sample: line.flag("sample"),
                 seeds: seeds(),
             }),
         };

@@ -461,7 +461,6 @@ pub static COMMANDS: &[Command] = &[
         options: &[
             ("write", "write the generated files"),
             ("sample", "also run a tenth of the further wrong solutions"),
-            ("recorded", "an older name for --sample"),
             (
                 "screens",
                 "with `foreign`: save each failure's screen and replay",

@@ -17,15 +17,12 @@ pub fn random(seed: u64) -> Random {
     Random::seed_from_u64(seed)
 }
 
-/// Runs those criterion benchmarks of a lab whose names match `filter`, with the features `mine` and `peers` as this program has them.
+/// Runs those criterion benchmarks of a lab whose names match `filter`, with the feature `mine` if this program has it.
 pub fn criterion(lab: &str, filter: &str) -> ExitCode {
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args(["bench", "--package", "lab-bench", "--bench", lab]);
     if cfg!(feature = "mine") {
         cargo.arg(format!("--features={lab}-yours"));
-    }
-    if cfg!(feature = "peers") {
-        cargo.arg("--features=peers");
     }
     let status = cargo.args(["--", filter]).status();
     ExitCode::from(u8::from(!status.expect("cargo can be started").success()))

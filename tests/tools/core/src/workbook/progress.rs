@@ -26,9 +26,6 @@ use std::time::{SystemTime, UNIX_EPOCH};
 pub struct Progress {
     version: u32,
     pub current: Option<StageId>,
-    /// False in a file from a release that ordered the labs differently (see `standing::current`).
-    #[serde(default)]
-    pub in_lab_order: bool,
     /// False in a file that was last written by 0.7 or earlier. We don't raise `version` for this,
     /// because those releases have to read the file after `update --undo`.
     #[serde(default)]
@@ -71,7 +68,6 @@ impl Progress {
     pub fn fresh() -> Progress {
         Progress {
             version: VERSION,
-            in_lab_order: true,
             has_best_runs: true,
             ..Progress::default()
         }

@@ -110,17 +110,6 @@ pub fn short_course_step<'w>(
 /// besides the first lab.
 pub const SHOP: &str = "capstone";
 
-/// The order of the labs before `lab.toml` specified it. A learner who started in this order, and
-/// never chose a stage, continues in it.
-const LEGACY_LAB_ORDER: [&str; 6] = [
-    "hash-ring",
-    "cache",
-    "lock",
-    "message-log",
-    "two-phase-commit",
-    "raft",
-];
-
 /// Returns the stage that the learner chose, or else the first unfinished one, or else the last.
 pub fn current<'w>(
     workbook: &'w Workbook,
@@ -131,12 +120,7 @@ pub fn current<'w>(
         Some((lab, lab.stage(id.stage)?))
     });
 
-    let mut labs: Vec<&Lab> = workbook.labs.iter().collect();
-    if !progress.in_lab_order && !progress.labs.is_empty() {
-        let position = |lab: &&Lab| LEGACY_LAB_ORDER.iter().position(|name| *name == lab.name);
-        labs.sort_by_key(|lab| position(lab).unwrap_or(usize::MAX));
-    }
-
+    let labs: Vec<&Lab> = workbook.labs.iter().collect();
     let stages = recommended_order(workbook, &labs);
     chosen
         .or_else(|| {
