@@ -1,7 +1,6 @@
-// Forwards the address of a section that has moved to another page.
+// Forwards a shared run of a puzzle that has moved to another page. Readers keep these links, and they contain the reader's moves.
 //
-// The old page has `<span id="OLD" data-moved-to="PAGE.html">` next to an ordinary link, which also works without
-// scripts. If the section is a puzzle, the span's `data-run` names it, so that shared runs are forwarded too.
+// The old page has `<span data-run="PUZZLE" data-moved-to="PAGE.html">`.
 'use strict';
 (() => {
   if (document.getElementById('whole-book')) return;
@@ -9,7 +8,7 @@
   function forward() {
     const [, run] = location.hash.match(/^#run\/([^/]+)/) ?? [];
     const marks = /** @type {HTMLElement[]} */ ([...document.querySelectorAll('[data-moved-to]')]);
-    const mark = marks.find((one) => (run ? one.dataset.run === run : `#${one.id}` === location.hash));
+    const mark = marks.find((candidate) => candidate.dataset.run === run);
     if (mark) location.replace(mark.dataset.movedTo + location.search + location.hash);
   }
   addEventListener('hashchange', forward);

@@ -9,7 +9,6 @@ const [built, ...changed] = process.argv.slice(2);
 /** The page's own source, and the files that it includes. @param {string} page */
 function sourcesOf(page) {
   const source = path.join('book/src', page.replace(/\.html$/, '.md'));
-  if (!fs.existsSync(source)) return []; // a redirect
   const included = [...fs.readFileSync(source, 'utf8').matchAll(/\{\{#\w+ ([^ :}]+)/g)];
   return [source, ...included.map(([, file]) => path.join(path.dirname(source), file))];
 }

@@ -15,12 +15,10 @@ async function inPairs(all, work) {
   await Promise.all([next(), next()]);
 }
 
-const isRedirect = (folder, name) => fs.readFileSync(path.join(folder, name), 'utf8').includes('<meta http-equiv="refresh"');
-
-// Two pages turn to one file after the other. A redirect leaves at once, for a page that has its own turn.
+// Two pages turn to one file after the other.
 async function leafThrough(folder, names, work, options) {
   const turn = () => open(pageOf(folder, 'index.html'), options), free = [await turn(), await turn()];
-  await inPairs([...names.entries()].filter(([, name]) => !isRedirect(folder, name)), async ([i, name]) => {
+  await inPairs(names.entries(), async ([i, name]) => {
     const page = free.pop();
     await page.goto(pageOf(folder, name));
     await work(page, name, i).catch((error) => { throw new Error(`${name}: ${error.message}`); });

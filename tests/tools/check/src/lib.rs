@@ -42,7 +42,6 @@ mod variants;
 mod whole_lab;
 mod wrong;
 
-pub use links::anchors_of;
 pub use text::read_chapter;
 
 use args::{Check, LabOptions};

@@ -147,7 +147,7 @@ fn split_suffix(text: &str, separator: char) -> (&str, Option<&str>) {
 }
 
 /// Returns the anchors of a page, along with those in the Markdown that it includes.
-pub fn anchors_of(page: &Path) -> Result<BTreeSet<String>, Error> {
+fn anchors_of(page: &Path) -> Result<BTreeSet<String>, Error> {
     let mut expanded = read_text(page)?;
     for include in includes(&expanded.clone()) {
         let mut parts = include.split(':');
