@@ -12,7 +12,7 @@ pub(crate) mod support {
 use cache::{Cast, Op};
 use node::Addr;
 use sim::grade;
-use sim::interactive::{self, Scene};
+use sim::internal::interactive::{self, Scene};
 use support::cluster::*;
 use support::*;
 

@@ -7,7 +7,8 @@ use cache::{
     Eviction, Expiry, Links, Lru, Mode, PolicyKind, Queue, S3Fifo, Sieve, Slot, Store, StoreConfig,
     Stored, Tick,
 };
-use sim::{Map, Test, grade};
+use sim::internal::Map;
+use sim::{Test, grade};
 
 /// Maps `a` to slot 0, `b` to slot 1, and so on.
 fn slot(name: char) -> Slot {

@@ -22,7 +22,7 @@ pub mod support {
 
 use challenges::given;
 use node::{Addr, Node, Plain};
-use sim::interactive::{self, AnyScene, Scene};
+use sim::internal::interactive::{self, AnyScene, Scene};
 use sim::judge::{Linearizable, Service};
 use sim::linear::Model;
 use sim::{grade, ms};

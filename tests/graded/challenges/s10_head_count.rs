@@ -8,8 +8,9 @@ use crate::support::{long_outages, long_partitions};
 use challenges::given::head_count::Op;
 use challenges::head_count::Door;
 use node::Addr;
+use sim::internal::Map;
 use sim::judge::{Counts, Progress, Story};
-use sim::{After, Checker, Faults, Map, Scenario, Step, Strike, Violation, grade, ms};
+use sim::{After, Checker, Faults, Scenario, Step, Strike, Violation, grade, ms};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 const SENSORS: Sensors = Sensors { think_ms: 400, reads: 0.3, repeats: 0.2, changes: &[1, 1, -1] };

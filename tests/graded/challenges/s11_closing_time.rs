@@ -8,8 +8,8 @@ use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lo
 use crate::support::{long_outages, long_partitions};
 use challenges::given::closing_time::{Account, Change, Msg};
 use node::Addr;
+use sim::FaultKind::NodeGone;
 use sim::judge::{Plot, Progress, Story};
-use sim::key::FaultKind::NodeGone;
 use sim::{Checker, Faults, Scenario, Test, grade, ms};
 
 /// With so few accounts, any two transfers share a row.

@@ -7,8 +7,9 @@ use crate::support::trip_desk::{
 use crate::support::{Failing, disturb, episodes, interrupt, sit_out};
 use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
 use crate::support::{long_outages, long_partitions};
+use sim::internal::Set;
 use sim::judge::{Plot, Progress, Search, Story};
-use sim::{Checker, Faults, Set, Step, Test, Violation, grade, ms};
+use sim::{Checker, Faults, Step, Test, Violation, grade, ms};
 use std::sync::Mutex;
 
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(2_000) };

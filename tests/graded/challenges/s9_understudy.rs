@@ -6,8 +6,8 @@ use crate::support::{Failing, episodes, idle_client, repeat_old_messages, restar
 use crate::support::{PATIENT, beside_scenes, large, long_partitions, lossy, under};
 use challenges::given::understudy::Wire;
 use node::Addr;
+use sim::FaultKind::{Crash, CrashInHandler};
 use sim::judge::{Linearizable, Plot, Story};
-use sim::key::FaultKind::{Crash, CrashInHandler};
 use sim::{After, Faults, Scenario, Strike, Test, grade, ms};
 
 fn judge() -> (Linearizable<Counters>, Recovery) {

@@ -9,7 +9,7 @@ pub(crate) mod support {
 
 use hash_ring::{Answering, Cast, Op, Report};
 use node::Addr;
-use sim::interactive::{self, Scene};
+use sim::internal::interactive::{self, Scene};
 use sim::{grade, ms};
 use std::time::Duration;
 use support::*;

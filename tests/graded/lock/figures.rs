@@ -37,7 +37,7 @@ fn deadline(Timing { delay, drift }: Timing) -> Value {
         identity: "A".into(),
         servers: vec![SERVER],
         storage: None,
-        drift_ppm: sim::drift::DRIFT_PPM,
+        drift_ppm: sim::internal::drift::DRIFT_PPM,
         retry_after: ms(300),
         patience: ms(2_000),
     };

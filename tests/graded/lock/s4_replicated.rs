@@ -14,8 +14,7 @@ use dist_lock::{
     Request, RequestId, Ret, Token, Version, View,
 };
 use node::Addr;
-use sim::key::FaultKind;
-use sim::{Faults, Scenario, Script, Test, grade, ms};
+use sim::{FaultKind, Faults, Scenario, Script, Test, grade, ms};
 
 /// The ID of every request that a test sends directly to a server.
 const ID: RequestId = RequestId { op: 1, seq: 0 };

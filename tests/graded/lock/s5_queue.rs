@@ -13,5 +13,4 @@ use dist_lock::{
     Token, Waiter, When, deadline,
 };
 use node::{Addr, OpId};
-use sim::key::FaultKind;
-use sim::{Faults, Script, Test, grade, ms};
+use sim::{FaultKind, Faults, Script, Test, grade, ms};

@@ -8,7 +8,7 @@ pub(crate) mod support {
 
 use dist_message_log::{Cast, Op};
 use node::Addr;
-use sim::interactive::{self, Scene};
+use sim::internal::interactive::{self, Scene};
 use sim::{grade, ms};
 use support::*;
 

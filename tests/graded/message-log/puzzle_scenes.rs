@@ -77,7 +77,7 @@ impl Checker<Cast> for NoDuplicate {
     fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
         let Some(View::Replica(broker)) = step.stepped() else { return Ok(()) };
         let records = broker.log.iter().flat_map(|batch| batch.records().unwrap_or_default());
-        let mut seen = sim::Set::new();
+        let mut seen = sim::internal::Set::new();
         for value in records.filter_map(|record| record.value) {
             if !seen.insert(value.to_string()) {
                 let text = format!("the log has {value} twice");

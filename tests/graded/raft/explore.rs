@@ -8,7 +8,7 @@ pub(crate) mod support {
 
 use dist_raft::{Change, Op, Raft};
 use node::Addr;
-use sim::interactive::{self, Scene};
+use sim::internal::interactive::{self, Scene};
 use sim::{Checker, Event, Step, Violation, grade, ms};
 use support::*;
 

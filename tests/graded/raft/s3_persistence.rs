@@ -8,9 +8,8 @@ mod runs;
 use crate::support::*;
 use dist_raft::{Config, Index, Op, Role, Term};
 use node::Addr;
-use sim::disk::Kept;
 use sim::explore::{Budget, Scope};
-use sim::{Faults, Strike, grade, ms};
+use sim::{Faults, Kept, Strike, grade, ms};
 use std::time::Duration;
 
 /// More than the number of effects in any handler of these scripts.

@@ -12,9 +12,8 @@ use dist_raft::{
     State, Term,
 };
 use node::Addr;
-use sim::disk::Kept;
 use sim::explore::{Budget, Scope};
-use sim::{Checker, Faults, Scenario, Step, Strike, Violation, grade, ms};
+use sim::{Checker, Faults, Kept, Scenario, Step, Strike, Violation, grade, ms};
 use std::time::Duration;
 
 /// More than the number of effects in any handler of these scripts.

@@ -6,7 +6,7 @@ mod support {
 }
 
 use dist_rpc::{Config, Op};
-use sim::interactive::{self, Scene};
+use sim::internal::interactive::{self, Scene};
 use sim::{grade, ms};
 use support::*;
 

@@ -9,7 +9,7 @@ mod support {
 use dist_rpc::{Config, Msg, Op, Ret, Timer};
 use live::{AnyScene, Fault, Scene};
 use node::Addr;
-use sim::trace::Class;
+use sim::internal::trace::Class;
 use sim::{Ask, Label, Scenario, Show, Turn, ms};
 use support::*;
 
@@ -38,7 +38,7 @@ fn labels() -> Show<Observed> {
         },
         ret: |ret| match ret {
             Ret::Total(total) => format!("total {total}"),
-            other => sim::trace::in_words(other),
+            other => sim::internal::trace::in_words(other),
         },
         ..show()
     }

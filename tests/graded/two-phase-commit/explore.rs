@@ -8,7 +8,7 @@ pub(crate) mod support {
 
 use dist_commit::Cast;
 use sim::grade;
-use sim::interactive::{self, Scene};
+use sim::internal::interactive::{self, Scene};
 use support::*;
 
 fn scenes() -> Vec<Scene<Cast>> {

@@ -4,7 +4,8 @@ use crate::support::*;
 use dist_commit::{Cast, CastConfig, Msg, Op, SqlResult};
 use live::{AnyScene, Fault, Scene};
 use node::Addr;
-use sim::{Checker, Event, Map, Scenario, Step, Violation, ms};
+use sim::internal::Map;
+use sim::{Checker, Event, Scenario, Step, Violation, ms};
 
 const AGREEMENT: &str = "F-I1 Agreement";
 const NO_ORPHAN: (&str, &str) = (

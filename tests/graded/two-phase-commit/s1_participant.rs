@@ -14,9 +14,8 @@ use dist_commit::{
 };
 use node::driver::{self, Files, Input, Output};
 use node::{Node, OpId};
-use sim::disk::Kept;
 use sim::explore::{Budget, Scope};
-use sim::{Ask, FaultKind, Faults, Scenario, Script, Test, Turn, grade, ms};
+use sim::{Ask, FaultKind, Faults, Kept, Scenario, Script, Test, Turn, grade, ms};
 
 /// An upper bound on the effects of a bank's handler, including a checkpoint. If a handler has
 /// fewer, the crash comes after its last one.

@@ -11,9 +11,8 @@ use dist_commit::{
     Cast, CastConfig, DECISION_FILE, Gid, Msg, Op, Outcome, Refused, Reply, Ret, Timer, View,
 };
 use node::Addr;
-use sim::disk::Kept;
 use sim::explore::{Budget, Scope};
-use sim::{Faults, Scenario, Script, Strike, grade, ms};
+use sim::{Faults, Kept, Scenario, Script, Strike, grade, ms};
 use std::time::Duration;
 
 /// Returns the checkers for the invariants that must hold in every run.

@@ -173,7 +173,7 @@ impl Engine {
         let trace = self.session(&moment.run, moment.at)?.trace();
         let mut trace = Box::new(trace.expect("the engine records its runs"));
         history::shorten(&mut trace, DIAGRAM_EVENTS);
-        let figure = sim::trace::figure(&trace, "live");
+        let figure = sim::internal::trace::figure(&trace, "live");
         Ok(Answer::Diagram { trace, figure })
     }
 

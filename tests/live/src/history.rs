@@ -1,8 +1,8 @@
 //! [`History`]: the events of a run so far, and what a frame or a diagram takes from them.
 
 use crate::protocol::Happened;
-use sim::key::mix;
-use sim::trace::{Event, Kind, Narrator, Trace};
+use sim::internal::mix;
+use sim::internal::trace::{Event, Kind, Narrator, Trace};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The events of a run, without the changes of views.

@@ -10,7 +10,7 @@
 //! 2. A page sends a question of the [`protocol`]: to the program as WebAssembly (`module.rs`), or through the book's server
 //!    to the native program (`command.rs`).
 //! 3. The [`Engine`] finds a world that the run continues, or starts one from the [`Scene`].
-//! 4. `session.rs` lets the time pass in [`sim::steered`], and carries out the moves (`moves.rs`, `session/actions.rs`).
+//! 4. `session.rs` lets the time pass in [`sim::internal::steered`], and carries out the moves (`moves.rs`, `session/actions.rs`).
 //! 5. `session/frame.rs` describes the world, and `link.rs` writes the run as text.
 //!
 //! A [`Figure`] needs no run: the engine passes the reader's settings to its function, and answers with the result.

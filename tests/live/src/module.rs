@@ -40,7 +40,7 @@ pub fn length() -> usize {
 
 /// A panic ends in a trap, because WebAssembly cannot unwind. So the hook writes the answer.
 fn report_panics() {
-    sim::steered::install_panic_hook();
+    sim::internal::steered::install_panic_hook();
     std::panic::set_hook(Box::new(|panic| {
         let message = sim::internal::panic::message(panic.payload());
         let problem = engine::panicked(message.unwrap_or_default());

@@ -27,7 +27,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sim::trace::{Band, Class, Kind, Trace};
+use sim::internal::trace::{Band, Class, Kind, Trace};
 
 /// All that decides a live run of a lab.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,7 +5,8 @@ use crate::protocol::SceneAbout;
 use crate::session::{AnySession, Session};
 use node::{Addr, Node};
 use serde_json::Value;
-use sim::{Checker, Erased, Scenario};
+use sim::internal::Erased;
+use sim::{Checker, Scenario};
 use std::rc::Rc;
 use std::time::Duration;
 

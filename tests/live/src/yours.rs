@@ -29,10 +29,10 @@ pub fn main(lab: Lab, running: fn() -> u64, watch: fn()) -> io::Result<()> {
 }
 
 fn record_panics(running: fn() -> u64) {
-    sim::steered::install_panic_hook();
+    sim::internal::steered::install_panic_hook();
     panic::set_hook(Box::new(move |info| {
         let message = sim::internal::panic::message(info.payload());
-        let panic = sim::Panic {
+        let panic = sim::internal::Panic {
             message: message.unwrap_or("no message").to_owned(),
             location: info
                 .location()

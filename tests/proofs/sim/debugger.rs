@@ -4,13 +4,9 @@ use crate::highest::{Design, Highest};
 use crate::judge::{JUDGE, scenario};
 use lab_debugger::{Description, Row, Run, Selection, Story, TraceFile, states};
 use node::{Addr, Ctx, LocalTime, Node, OpId, append_record, load, save};
-use sim::disk::Kept;
-use sim::key::{parse_keys, print_keys};
-use sim::runs::{RunOptions, run_with};
-use sim::scenario::WithoutDebug as _;
-use sim::shrink::shrink;
-use sim::trace::{Facts, Trace};
-use sim::{After, Faults, RunSpec, Scenario, Script, Strike, ms, run};
+use sim::internal::trace::{Facts, Trace};
+use sim::internal::{RunSpec, WithoutDebug as _, parse_keys, print_keys, run, shrink};
+use sim::{After, Faults, Kept, Scenario, Script, Strike, ms};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -65,7 +61,7 @@ impl Node for Till {
 }
 
 fn read(trace: &Trace, facts: &Facts) -> Run {
-    Run::new(TraceFile::from_json(&trace.to_json_with(facts)).unwrap())
+    Run::new(TraceFile::from_json(&trace.to_json()).unwrap())
 }
 
 fn play(schedule: impl FnOnce(&mut Script<Till>)) -> Run {
@@ -76,7 +72,7 @@ fn play(schedule: impl FnOnce(&mut Script<Till>)) -> Run {
         detailed: true,
         ..nodes.showing_fields()
     };
-    let (played, facts) = Script::play_with_facts(&scenario, (), "", schedule);
+    let played = Script::play(&scenario, (), "", schedule);
     assert_eq!(played.failure, None);
     read(&played.trace, &facts)
 }
@@ -283,12 +279,7 @@ fn the_story_of_a_judged_failure_is_short_shows_the_lost_write_and_ends_at_the_w
         ..plain.clone()
     }
     .showing_fields();
-    let options = |seed, kept: Vec<_>| {
-        RunOptions::new(seed)
-            .keeping(kept)
-            .traced(true)
-            .hashed(true)
-    };
+    let spec = |seed, kept: Vec<_>| RunSpec::new(seed).keeping(kept).traced(true).hashed(true);
     let outcomes = (0..300).map(|seed| {
         (
             seed,
@@ -310,25 +301,23 @@ fn the_story_of_a_judged_failure_is_short_shows_the_lost_write_and_ends_at_the_w
     for (seed, outcome) in failing {
         let shrunk = shrink(&Arc::new(plain.clone()), &JUDGE, seed, &outcome).unwrap();
         let kept = parse_keys(&print_keys(&shrunk.kept)).unwrap();
-        let replay = run_with(&detailed, JUDGE, &options(seed, kept.clone()));
-        assert!(replay.outcome.calls.len() < outcome.calls.len());
+        let replay = run(&detailed, JUDGE, &spec(seed, kept.clone()));
+        assert!(replay.calls.len() < outcome.calls.len());
         assert_eq!(
-            replay.outcome.hash,
-            run_with(&plain, JUDGE, &options(seed, kept.clone()))
-                .outcome
-                .hash,
+            replay.hash,
+            run(&plain, JUDGE, &spec(seed, kept.clone())).hash,
             "details change no run"
         );
-        let failed = read(&replay.outcome.trace.unwrap(), &replay.facts);
+        let failed = read(&replay.trace.unwrap(), &replay.facts);
         assert_tells_the_lost_write(&failed, shrunk.failure.at.as_micros());
 
         // Without the power cuts the run passes, and the story says where it leaves the failed one.
         let others = kept
             .into_iter()
             .filter(|key| key.kind != sim::FaultKind::AfterAnswer);
-        let without = run_with(&detailed, JUDGE, &options(seed, others.collect()));
+        let without = run(&detailed, JUDGE, &spec(seed, others.collect()));
         let story = Story::of(
-            &read(&without.outcome.trace.unwrap(), &without.facts),
+            &read(&without.trace.unwrap(), &without.facts),
             Some(&failed),
             &Selection::default(),
         );

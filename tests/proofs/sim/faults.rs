@@ -4,7 +4,8 @@ use crate::{beliefs, frail};
 use beliefs::{Aspect, Belief};
 use frail::{Frail, scenario};
 use node::Addr;
-use sim::{Checker, Event, FaultKind, Faults, RunSpec, Step, Strike, Violation, ms, run};
+use sim::internal::{RunSpec, run};
+use sim::{Checker, Event, FaultKind, Faults, Step, Strike, Violation, ms};
 use std::collections::BTreeSet;
 
 /// Seeds for a fault that must break a belief, and for one that must not.

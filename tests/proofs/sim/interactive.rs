@@ -5,7 +5,7 @@ use commit::Process;
 use election::{Bug, Raft};
 use lease::Lease;
 use sim::explore::{Budget, Choice, Scope, explore, replay};
-use sim::interactive::{AnyScene, Deed, Frame, InteractiveRun, Scene, Topic, retrace};
+use sim::internal::interactive::{AnyScene, Deed, Frame, InteractiveRun, Scene, Topic, retrace};
 use sim::ms;
 use stage::{OneHolder, OneLeader, OneOutcome, committers, lenders, voters};
 

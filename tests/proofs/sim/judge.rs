@@ -2,9 +2,9 @@
 
 use crate::highest::{Design, Highest, NODES, OneCopy, Op, Ret};
 use node::Addr;
+use sim::internal::{Outcome, RunSpec, run};
 use sim::judge::{Linearizable, Progress, operations};
-use sim::runs::Outcome;
-use sim::{After, Ask, Faults, Retries, RunSpec, Scenario, Strike, Turn, grade, ms, run};
+use sim::{After, Ask, Faults, Retries, Scenario, Strike, Turn, grade, ms};
 
 const SEEDS: u64 = 60;
 pub const JUDGE: (Linearizable<OneCopy>, Progress) = (

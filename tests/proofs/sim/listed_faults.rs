@@ -3,12 +3,9 @@
 use crate::highest::{Design, Highest, Op};
 use crate::judge::{JUDGE, scenario};
 use lab_debugger::TraceFile;
+use sim::internal::trace::{Kind, Trace};
+use sim::internal::{RunSpec, Takeover, parse_keys, print_keys, run, shrink};
 use sim::judge::Search;
-use sim::key::{parse_keys, print_keys};
-use sim::runs::{Finished, RunOptions, run_with};
-use sim::scenario::Takeover;
-use sim::shrink::shrink;
-use sim::trace::{Kind, Trace};
 use sim::{After, FaultKey, Faults, Scenario, SimTime, Strike, ms};
 use std::sync::Arc;
 
@@ -22,8 +19,8 @@ fn searched(design: Design, faults: Faults<Highest>) -> Scenario<Highest> {
 }
 
 fn replay(scenario: &Scenario<Highest>, seed: u64, kept: Vec<FaultKey>) -> Trace {
-    let options = RunOptions::new(seed).keeping(kept).traced(true);
-    run_with(scenario, JUDGE, &options).outcome.trace.unwrap()
+    let spec = RunSpec::new(seed).keeping(kept).traced(true);
+    run(scenario, JUDGE, &spec).trace.unwrap()
 }
 
 /// What each client asks in the phases, without retries.
@@ -32,9 +29,7 @@ fn operations(
     seed: u64,
     kept: Vec<FaultKey>,
 ) -> Vec<(Option<u32>, Op)> {
-    let mut calls = run_with(scenario, JUDGE, &RunOptions::new(seed).keeping(kept))
-        .outcome
-        .calls;
+    let mut calls = run(scenario, JUDGE, &RunSpec::new(seed).keeping(kept)).calls;
     calls.retain(|call| {
         call.retry_of.is_none() && call.asked < SimTime::default() + scenario.horizon
     });
@@ -51,7 +46,7 @@ fn a_schedule_is_the_same_run_as_its_phases() {
     for design in [Design::Right, Design::NeverSyncs] {
         let scenario = searched(design, Faults::all());
         for seed in 0..60 {
-            let found = run_with(&scenario, JUDGE, &RunOptions::new(seed)).outcome;
+            let found = run(&scenario, JUDGE, &RunSpec::new(seed));
             let whole = replay(&scenario, seed, found.faults.clone());
             assert_ne!(keys(&whole), found.faults);
             let scheduled = replay(&scenario, seed, keys(&whole));
@@ -64,15 +59,13 @@ fn a_schedule_is_the_same_run_as_its_phases() {
 #[test]
 fn a_replayed_run_is_recognised_by_the_keys_of_its_phases_and_of_its_schedule() {
     let scenario = searched(Design::Right, Faults::all());
-    let phases = run_with(&scenario, JUDGE, &RunOptions::new(0))
-        .outcome
-        .faults;
-    let options = RunOptions::new(0).keeping(phases.clone()).traced(true);
-    let Finished { outcome, facts, .. } = run_with(&scenario, JUDGE, &options);
-    let file = TraceFile::from_json(&outcome.trace.unwrap().to_json_with(&facts)).unwrap();
-    assert!(file.has_keys(&print_keys(&phases)));
-    assert!(file.has_keys(&file.trace.kept.join(",")));
-    assert!(!file.has_keys("none"));
+    let phases = run(&scenario, JUDGE, &RunSpec::new(0)).faults;
+    let spec = RunSpec::new(0).keeping(phases.clone()).traced(true);
+    let outcome = run(&scenario, JUDGE, &spec);
+    let file = TraceFile::from_json(&outcome.trace.unwrap().to_json()).unwrap();
+    assert!(file.trace.has_keys(&print_keys(&phases)));
+    assert!(file.trace.has_keys(&file.trace.kept.join(",")));
+    assert!(!file.trace.has_keys("none"));
 }
 
 #[test]
@@ -81,9 +74,9 @@ fn a_run_that_is_taken_over_lists_a_cut_before_its_first_loss() {
     scenario.detailed = true;
     let mut without_loss = 0;
     for seed in 0..10 {
-        let options = RunOptions::new(seed).traced(true);
+        let spec = RunSpec::new(seed).traced(true);
         scenario.takeover = None;
-        let whole = run_with(&scenario, JUDGE, &options).outcome.trace.unwrap();
+        let whole = run(&scenario, JUDGE, &spec).trace.unwrap();
         let Some(cut) = whole.events.iter().position(|it| it.k == Kind::Part) else {
             continue;
         };
@@ -91,7 +84,7 @@ fn a_run_that_is_taken_over_lists_a_cut_before_its_first_loss() {
             after: cut + 1,
             choices: Vec::new(),
         });
-        let facts = run_with(&scenario, JUDGE, &options).facts;
+        let facts = run(&scenario, JUDGE, &spec).facts;
         let listed = facts.faults.iter().find(|it| it.cuts_links);
         without_loss += usize::from(listed.expect("the cut is listed").lost.is_empty());
     }
@@ -103,7 +96,7 @@ fn without_a_listed_fault_the_same_operations_pass() {
     let scenario = Arc::new(searched(Design::NeverSyncs, Faults::none()));
     let mut tried = 0;
     for seed in 0..40 {
-        let found = run_with(&scenario, JUDGE, &RunOptions::new(seed)).outcome;
+        let found = run(&scenario, JUDGE, &RunSpec::new(seed));
         let Some(shrunk) = shrink(&scenario, &JUDGE, seed, &found) else {
             continue;
         };
@@ -142,8 +135,7 @@ fn each_fault_has_its_end_and_its_event_and_each_cut_has_lost_a_message() {
         searched(Design::Right, faults),
     ] {
         for seed in 0..40 {
-            let Finished { outcome, facts, .. } =
-                run_with(&scenario, JUDGE, &RunOptions::new(seed).traced(true));
+            let outcome = run(&scenario, JUDGE, &RunSpec::new(seed).traced(true));
             let trace = outcome.trace.unwrap();
             for (fault, impact) in trace.faults.iter().zip(&facts.faults) {
                 let text = &fault.text;
@@ -187,8 +179,8 @@ fn the_delays_on_one_link_are_one_fault() {
         late: 1.0,
         ..Faults::none()
     };
-    let options = RunOptions::new(0).traced(true);
-    let outcome = run_with(&scenario(Design::Right, faults), JUDGE, &options).outcome;
+    let spec = RunSpec::new(0).traced(true);
+    let outcome = run(&scenario(Design::Right, faults), JUDGE, &spec);
     let listed = outcome.trace.unwrap().faults;
     let keys = listed
         .iter()
@@ -208,8 +200,8 @@ fn a_crash_at_each_retry_is_one_fault() {
     let scenario = searched(Design::Right, faults);
     let mut recurring = 0;
     for seed in 0..10 {
-        let options = RunOptions::new(seed).traced(true);
-        let trace = run_with(&scenario, JUDGE, &options).outcome.trace.unwrap();
+        let spec = RunSpec::new(seed).traced(true);
+        let trace = run(&scenario, JUDGE, &spec).trace.unwrap();
         for fault in &trace.faults {
             let entries = trace.faults.iter().filter(|it| it.key == fault.key);
             assert!(entries.count() < 3, "seed {seed}: {}", fault.text);

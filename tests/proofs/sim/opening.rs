@@ -3,9 +3,8 @@
 use lab_debugger::{Row, Run, Selection, Story, TraceFile};
 use node::{Addr, Ctx, LocalTime, Node, OpId, append_record, load, save};
 use serde::{Deserialize, Serialize};
-use sim::disk::Kept;
-use sim::trace::Violation;
-use sim::{Scenario, Script, ms};
+use sim::internal::trace::Violation;
+use sim::{Kept, Scenario, Script, ms};
 
 const PRIMARY: Addr = Addr(1);
 const BACKUP: Addr = Addr(2);
@@ -118,7 +117,7 @@ fn failed(
     scenario: &Scenario<Register>,
     schedule: impl FnOnce(&mut Script<Register>) -> Vec<OpId>,
 ) -> TraceFile {
-    let (mut played, facts) = Script::play_with_facts(scenario, (), "", schedule);
+    let mut played = Script::play(scenario, (), "", schedule);
     played.trace.violation = Some(Violation {
         t: played.trace.events.last().unwrap().t,
         invariant: "Promise".into(),
@@ -128,7 +127,7 @@ fn failed(
         is_about_load: false,
         is_about_news: false,
     });
-    TraceFile::from_json(&played.trace.to_json_with(&facts)).unwrap()
+    TraceFile::from_json(&played.trace.to_json()).unwrap()
 }
 
 fn play(mistake: Mistake, schedule: impl FnOnce(&mut Script<Register>) -> Vec<OpId>) -> TraceFile {

@@ -2,7 +2,8 @@
 
 use crate::judge::{JUDGE, failure_of};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
-use sim::{Ask, Faults, Retries, RunSpec, Scenario, Turn, ms, run};
+use sim::internal::{RunSpec, run};
+use sim::{Ask, Faults, Retries, Scenario, Turn, ms};
 use std::time::Duration;
 
 /// Polls the other node at the configured interval, and never answers.

@@ -5,7 +5,8 @@
 use crate::{commit, election, stage};
 use election::Bug;
 use node::Node;
-use sim::{Ask, Checker, Faults, RunSpec, Scenario, Strike, ms, run};
+use sim::internal::{RunSpec, run};
+use sim::{Ask, Checker, Faults, Scenario, Strike, ms};
 use stage::{OneLeader, OneOutcome, committers, voters};
 
 /// Every fault that a disk which keeps its word survives.

@@ -6,8 +6,7 @@ use jugs::NeverFour;
 use register::{Mistake, Sums};
 use serde_json::Value;
 use sim::explore::{Budget, Scope};
-use sim::scenario::Recording;
-use sim::trace::Trace;
+use sim::internal::trace::Trace;
 use sim::{Checker, FaultKind, Faults, Scenario, Step, Violation, grade};
 use std::path::PathBuf;
 use std::process::Command;
@@ -52,19 +51,6 @@ mod inner {
             ..Faults::none()
         });
         grade("T-I1", |t| drop(t.judge(&all, Sums::default(), 5)));
-    }
-    #[test]
-    #[ignore = "run by the cases below"]
-    fn drawn() {
-        #[expect(deprecated)]
-        fn draw(recording: &Recording<'_, register::Register>, _: &mut Trace) {
-            let (id, first) = recording.messages.first_key_value().unwrap();
-            assert_eq!(recording.message(*id), Some(first));
-            println!("focused: {}", recording.focused);
-        }
-        let mut scenario = register::scenario(Mistake::None);
-        scenario.draw = Some(draw);
-        grade("T-I1", |t| drop(t.judge(&[scenario], Sums::default(), 1)));
     }
     #[test]
     #[ignore = "run by the cases below"]
@@ -368,13 +354,4 @@ fn a_checker_that_gives_up_neither_fails_nor_passes() {
 fn a_setting_that_does_not_read_is_said() {
     let record = report("right", &[("LAB_KEEP", "drop:nonsense"), ("LAB_SEED", "1")]);
     assert_eq!(record, Value::Null);
-}
-
-#[test]
-fn the_deprecated_lab_whole_still_reaches_a_lab_that_draws() {
-    for (whole, expected) in [("0", "focused: true"), ("1", "focused: false")] {
-        let (record, printed) = run("drawn", &[("LAB_SEED", "1"), ("LAB_WHOLE", whole)]);
-        assert_eq!(record["outcome"], "passed");
-        assert!(printed.contains(expected), "{printed}");
-    }
 }

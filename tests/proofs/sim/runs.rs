@@ -2,7 +2,8 @@
 
 use crate::register;
 use register::{Add, Mistake, RELAY, SERVER, Sums, scenario};
-use sim::{Faults, RunSpec, grade, ms, run};
+use sim::internal::{RunSpec, run};
+use sim::{Faults, grade, ms};
 
 #[test]
 fn a_run_without_faults_is_green() {

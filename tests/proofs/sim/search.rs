@@ -4,13 +4,13 @@ use crate::highest::{Design, Highest, Op};
 use crate::judge::{JUDGE, scenario};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use sim::explore::Scope;
+use sim::internal::trace::Kind;
+use sim::internal::{Outcome, RunSpec, parse_keys, print_keys, run, shrink};
 use sim::judge::Search;
-use sim::key::{parse_keys, print_keys};
-use sim::runs::Outcome;
-use sim::shrink::shrink;
-use sim::trace::Kind;
-use sim::{Ask, Checker, Event, Retries, Step, Turn, Violation};
-use sim::{FaultKey, FaultKind, Faults, RunSpec, Scenario, grade, ms, run};
+use sim::{
+    Ask, Checker, Event, FaultKey, FaultKind, Faults, Retries, Scenario, Step, Turn, Violation,
+    grade, ms,
+};
 use std::sync::Arc;
 
 const SEEDS: u64 = 60;

@@ -4,11 +4,10 @@ use crate::highest::{Design, Highest, NODES, Op};
 use crate::judge::{JUDGE, scenario};
 use node::Addr;
 use sim::explore::{Budget, Scope, explore};
+use sim::internal::trace::{Event, Kind};
+use sim::internal::{RunSpec, run};
 use sim::judge::Search;
-use sim::key::Draw;
-use sim::runs::{RunOptions, run_with};
-use sim::trace::{Event, Kind};
-use sim::{FaultKind, Faults, Scenario, Script, Strike, grade, ms};
+use sim::{Draw, FaultKind, Faults, Scenario, Script, Strike, grade, ms};
 use std::collections::{BTreeMap, BTreeSet};
 
 fn search() -> Search<Highest> {
@@ -17,12 +16,8 @@ fn search() -> Search<Highest> {
 }
 
 fn events(scenario: &Scenario<Highest>, seed: u64) -> Vec<Event> {
-    let options = RunOptions::new(seed).traced(true);
-    run_with(scenario, JUDGE, &options)
-        .outcome
-        .trace
-        .unwrap()
-        .events
+    let spec = RunSpec::new(seed).traced(true);
+    run(scenario, JUDGE, &spec).trace.unwrap().events
 }
 
 /// In random runs and in each kind of search, `holds` is true with the setting, and sometimes false without it.
@@ -260,10 +255,7 @@ fn each_peer_is_a_hub_wherever_the_shared_node_stands() {
         };
         let mut restarts = BTreeMap::from(NODES.map(|node| (node, 0)));
         for seed in 0..200 {
-            for key in run_with(&scenario, JUDGE, &RunOptions::new(seed))
-                .outcome
-                .faults
-            {
+            for key in run(&scenario, JUDGE, &RunSpec::new(seed)).faults {
                 if key.kind == FaultKind::Reboot {
                     *restarts.get_mut(&Addr(key.a)).unwrap() += 1;
                 }

@@ -2,11 +2,9 @@
 
 use crate::{frail, odd, register};
 use frail::{A, B, Frail, scenario};
-use sim::shrink::{Shrunk, shrink};
-use sim::trace::Kind;
-use sim::{
-    Checker, Event, FaultKey, FaultKind, Faults, RunSpec, Scenario, Step, Strike, Violation, run,
-};
+use sim::internal::trace::Kind;
+use sim::internal::{RunSpec, Shrunk, run, shrink};
+use sim::{Checker, Event, FaultKey, FaultKind, Faults, Scenario, Step, Strike, Violation};
 use std::sync::Arc;
 
 /// Broken when so many of these have happened, whatever else has.
@@ -166,9 +164,9 @@ fn cut_in(
     let events = run(scene, (), &spec).trace.expect("it was wanted").events;
     let crash = events.iter().position(|e| e.k == Kind::Crash)?;
     let recv = events[..crash].iter().rfind(|e| e.k == Kind::Recv)?;
-    let sent = |e: &&sim::trace::Event| e.k == Kind::Send;
+    let sent = |e: &&sim::internal::trace::Event| e.k == Kind::Send;
     let of = events.iter().filter(sent).find(|e| e.id == recv.id)?;
-    let same = |e: &&sim::trace::Event| e.n == of.n && e.to == of.to && e.id < of.id;
+    let same = |e: &&sim::internal::trace::Event| e.n == of.n && e.to == of.to && e.id < of.id;
     let before = events.iter().filter(sent).filter(same).count();
     Some((of.n, of.to?, before as u64))
 }

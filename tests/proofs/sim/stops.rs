@@ -5,7 +5,8 @@ use crate::{frail, odd, register};
 use odd::Odd;
 use register::{Add, Mistake, RELAY, SERVER};
 use sim::explore::{Budget, Scope, explore};
-use sim::{Checker, Event, Faults, RunSpec, Step, Violation, grade, ms, run};
+use sim::internal::{RunSpec, run};
+use sim::{Checker, Event, Faults, Step, Violation, grade, ms};
 use std::panic::catch_unwind;
 
 fn says(graded: impl FnOnce() + std::panic::UnwindSafe) -> String {

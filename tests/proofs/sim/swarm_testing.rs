@@ -1,8 +1,8 @@
 //! `Turn::run` is the same in every turn of a run, and only depends on the seed.
 
 use sim::example::{Highest, SERVER, Server};
+use sim::internal::{RunSpec, run};
 use sim::prelude::*;
-use sim::runs::{RunOptions, run_with};
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -33,8 +33,8 @@ fn crashing() -> Scenario<Server> {
 }
 
 /// Returns the one operation that all the calls of a run have.
-fn choice(scenario: &Scenario<Server>, options: RunOptions) -> u64 {
-    let calls = run_with(scenario, (), &options).outcome.calls;
+fn choice(scenario: &Scenario<Server>, spec: RunSpec) -> u64 {
+    let calls = run(scenario, (), &spec).calls;
     assert!(calls.len() > 1 && calls.iter().all(|call| call.op == calls[0].op));
     calls[0].op
 }
@@ -58,11 +58,11 @@ fn the_choice_only_depends_on_the_seed() {
     let alone = scenario(&["Ann"], Faults::none());
     let mut seen = BTreeSet::new();
     for seed in 0..20 {
-        let options = || RunOptions::new(seed);
-        let wanted = choice(&alone, options());
-        assert_eq!(choice(&crashing(), options()), wanted);
-        assert_eq!(choice(&crashing(), options().keeping([])), wanted);
-        assert_eq!(choice(&crashing(), options().traced(true)), wanted);
+        let spec = || RunSpec::new(seed);
+        let wanted = choice(&alone, spec());
+        assert_eq!(choice(&crashing(), spec()), wanted);
+        assert_eq!(choice(&crashing(), spec().keeping([])), wanted);
+        assert_eq!(choice(&crashing(), spec().traced(true)), wanted);
         assert!(seen.insert(wanted), "seed {seed} repeats a choice");
     }
 }
@@ -70,7 +70,7 @@ fn the_choice_only_depends_on_the_seed() {
 #[test]
 fn the_choices_key_is_frozen_because_stored_runs_depend_on_it() {
     let wanted = Draw::new(7, Draw::key(106, 0, 0, 0));
-    assert_eq!(choice(&crashing(), RunOptions::new(7)), wanted.bits());
+    assert_eq!(choice(&crashing(), RunSpec::new(7)), wanted.bits());
 }
 
 #[test]
@@ -92,9 +92,9 @@ fn a_shrunk_failure_has_the_choice_of_its_seed() {
     for test in tests {
         let failure = catch_unwind(AssertUnwindSafe(|| grade("Choices", test))).unwrap_err();
         let report = failure.downcast_ref::<String>().unwrap();
-        let (_, options) = report.split_once("--seed ").expect(report);
-        let seed = options.split_whitespace().next().unwrap().parse().unwrap();
-        let wanted = choice(&crashing(), RunOptions::new(seed));
+        let (_, spec) = report.split_once("--seed ").expect(report);
+        let seed = spec.split_whitespace().next().unwrap().parse().unwrap();
+        let wanted = choice(&crashing(), RunSpec::new(seed));
         assert!(report.contains(&format!("{{{wanted}}}")), "{report}");
     }
 }

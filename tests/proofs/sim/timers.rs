@@ -3,8 +3,8 @@
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
 use sim::explore::{Budget, Scope, explore};
+use sim::internal::{RunSpec, run};
 use sim::judge::Search;
-use sim::runs::{RunOptions, run_with};
 use sim::{Ask, Checker, Event, Faults, Scenario, Step, Violation, grade, ms};
 use std::time::Duration;
 
@@ -174,9 +174,9 @@ fn a_search_makes_timers_late_only_if_it_is_asked_to() {
             search: Some(search),
             ..scenario().with_faults(faults)
         };
-        let run = |seed| run_with(&scenario, AlarmIsFirst::default(), &RunOptions::new(seed));
+        let run = |seed| run(&scenario, AlarmIsFirst::default(), &RunSpec::new(seed));
         (0..100)
-            .filter_map(|seed| Some(run(seed).outcome.failure?.violation.invariant))
+            .filter_map(|seed| Some(run(seed).failure?.violation.invariant))
             .collect()
     };
     let search = Search::probing(|_, _| Some(Op::Stop));

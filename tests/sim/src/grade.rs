@@ -19,19 +19,19 @@ use crate::explore::Scope;
 use crate::judge::Costs;
 use crate::key::print_keys;
 use crate::panics;
-use crate::protocol::{BACKTRACE, Cost, DEFAULT_SEEDS, Record, Verdict};
-use crate::regress::{self, Regression, Regressions};
-use crate::report::{Channel, Settings};
+use crate::regress::{self, Regression};
+use crate::report::{self, Channel, Settings};
 use crate::runs::Failure;
 use crate::scenario::Scenario;
 use crate::script::{Schedule, Script};
 use crate::shrink::Shrunk;
 use crate::success::Tally;
 use crate::swarm::{Effort, Swarm, swarm};
-use crate::trace::{Facts, Trace};
+use crate::trace::Trace;
 use failed::Failed;
 use node::Node;
 use review::Review;
+use sim_trace::protocol::{BACKTRACE, Cost, DEFAULT_SEEDS, Record, Verdict};
 use std::fmt::{Debug, Display};
 use std::io::Write;
 use std::panic::{Location, resume_unwind};
@@ -66,7 +66,7 @@ pub struct Test {
     replayed_faults: Option<usize>,
     /// In a replay, the costs and the first run of each [`Test::judge`]. We show one of these runs
     /// if a cost exceeds its budget.
-    samples: Vec<(Costs, Trace, Facts)>,
+    samples: Vec<(Costs, Trace)>,
 }
 
 /// The payload with which a failed test unwinds.
@@ -153,7 +153,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
         panics::first_in_thread()
     };
 
-    let record = test.into_record(result.err(), stray, location).shortened();
+    let record = report::shorten(test.into_record(result.err(), stray, location));
     report(record, channel, is_required);
 }
 
@@ -161,7 +161,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
 /// Rust test should fail.
 fn report(record: Record, channel: Option<Channel>, is_required: bool) {
     let passed = record.outcome == Verdict::Passed;
-    let text = record.describe();
+    let text = report::describe(&record);
     let backtrace = record.location.as_deref().and_then(panics::backtrace_at);
 
     match channel {
@@ -266,7 +266,7 @@ impl Test {
         let is_wanted = self.settings.begin_part();
         let detailed = self.settings.with_details(scenario);
         let scenario = detailed.as_ref().unwrap_or(scenario);
-        let (mut played, facts) = Script::run(scenario, checker, self.invariant, schedule, caller);
+        let mut played = Script::run(scenario, checker, self.invariant, schedule, caller);
 
         self.checks += played.checks;
         self.tally.add(played.tally);
@@ -274,7 +274,7 @@ impl Test {
         self.traced = true;
         let failed = played.failure.is_some();
         if is_wanted || failed {
-            self.settings.save_trace(&played.trace, &facts, failed);
+            self.settings.save_trace(&played.trace, failed);
         }
         self.lab.get_or_insert(scenario.lab);
 
@@ -306,13 +306,12 @@ impl Test {
         &mut self,
         checks: u64,
         trace: &Trace,
-        facts: &Facts,
         failure: Option<Failure>,
         run_name: Option<&str>,
     ) {
         let location = caller_location();
         self.checks += checks;
-        self.settings.save_trace(trace, facts, failure.is_some());
+        self.settings.save_trace(trace, failure.is_some());
         self.traced = true;
 
         if let Some(failure) = failure {
@@ -371,9 +370,9 @@ impl Test {
         }
 
         let scenario = &scenarios[0];
-        let recorded = Regressions::of_test(scenario.lab, &self.settings.test);
+        let recorded = regress::of_test(scenario.lab, &self.settings.test);
         self.lab.get_or_insert(scenario.lab);
-        let (swarm, facts) = swarm(scenarios, effort, checker, &self.settings, &recorded);
+        let swarm = swarm(scenarios, effort, checker, &self.settings, &recorded);
         let vacuous = swarm.vacuous_reason(scenario);
         for scenario in scenarios {
             self.review.add(scenario, checker, swarm.asked > 0);
@@ -400,7 +399,7 @@ impl Test {
             self.traced = true;
             if found.is_some() || Some(trace.kept.len()) > self.replayed_faults {
                 self.replayed_faults = Some(trace.kept.len());
-                self.settings.save_trace(trace, &facts, found.is_some());
+                self.settings.save_trace(trace, found.is_some());
             }
         }
 
@@ -431,7 +430,7 @@ impl Test {
                 invariant: failed.invariant.clone(),
                 ..Regression::default()
             };
-            Regressions::remember(lab, entry);
+            regress::remember(lab, entry);
         }
 
         // A judge's multiline message already has the times of its operations.

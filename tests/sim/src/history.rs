@@ -282,16 +282,6 @@ impl<O, R> History<O, R> {
             .iter()
             .filter(|operation| operation.returned.is_none())
     }
-
-    /// Removes the final responses that satisfy `is_inconclusive`, such as timeouts. Those
-    /// operations may or may not have taken effect, so a checker has to treat them as unanswered.
-    pub fn forget_answers(&mut self, is_inconclusive: impl Fn(&R) -> bool) {
-        for operation in &mut self.operations {
-            if operation.ret().is_some_and(&is_inconclusive) {
-                operation.returned = None;
-            }
-        }
-    }
 }
 
 fn sort_events(events: &mut [(u64, bool, usize)]) {

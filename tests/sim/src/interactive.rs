@@ -35,7 +35,6 @@ mod words;
 use crate::explore::{Choice, NotAChoice};
 use crate::panics::{self, Panic};
 use crate::script::{Played, Script};
-use crate::trace::Facts;
 use node::Node;
 use std::panic::resume_unwind;
 
@@ -62,7 +61,6 @@ pub struct InteractiveRun<'s, N: Node> {
 /// The result of playing a path.
 struct Playback {
     played: Played<()>,
-    facts: Facts,
     /// How many steps were completed.
     taken: usize,
     /// A description of each step that was started.
@@ -123,7 +121,7 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
 
         let checker: Erased<N> = self.scene.checker.clone();
         let scenario = &self.scene.scenario;
-        let (played, facts) = Script::play_with_facts(scenario, checker, PATH_ERROR, |script| {
+        let played = Script::play(scenario, checker, PATH_ERROR, |script| {
             let mut observe = |script: &Script<N>, taken: usize| {
                 if taken == baseline {
                     before = frame::views(script);
@@ -154,7 +152,6 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
 
         Playback {
             played,
-            facts,
             taken,
             sentences,
             end_state,

@@ -1,12 +1,35 @@
-//! Items that only the workbook's own crates use.
-//!
-//! This module is exempt from the API promise, under which a released public item is never removed
-//! or renamed. Anything here may change or disappear in the next release, so don't use it in your
-//! own code.
-//!
-//! Put new items that only our tools need here. Anywhere else in this crate, the promise covers
-//! them even if they're `#[doc(hidden)]`.
+//! Items that only the workbook's own crates use. Anything here may change or disappear in the next
+//! release, so don't use it in your own code.
 
 pub mod panic;
 pub mod seed_key;
-pub mod text;
+
+pub use crate::check::Look;
+pub use crate::erased::Erased;
+pub use crate::fault::Aim;
+pub use crate::key::{mix, parse_keys, print_keys};
+pub use crate::panics::Panic;
+pub use crate::regress::read as read_regressions;
+pub use crate::runs::{Failure, Outcome, RunSpec, run};
+pub use crate::scenario::{Recording, Takeover, WithoutDebug};
+pub use crate::script::Played;
+pub use crate::shrink::{Shrunk, shrink};
+pub use crate::small::{Map, Set};
+pub use crate::world::steered;
+pub use sim_trace::boundaries::{ceil_char_boundary, floor_char_boundary};
+pub use sim_trace::protocol::Regression;
+
+/// How far a clock may drift.
+pub mod drift {
+    pub use crate::drift::*;
+}
+
+/// The runs that a person steps through with `cargo lab explore`.
+pub mod interactive {
+    pub use crate::interactive::*;
+}
+
+/// The record of a run.
+pub mod trace {
+    pub use crate::trace::*;
+}

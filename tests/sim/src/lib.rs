@@ -68,8 +68,7 @@
 //!
 #![doc = include_str!("tutorial.md")]
 
-// For contributors: hidden items are meant for the workbook's own tools, but the API promise still
-// covers them. Put new ones in `internal`, which is exempt.
+// For contributors: what only the workbook's own crates need is exported through `internal`.
 //
 // | module | contents |
 // |---|---|
@@ -91,7 +90,7 @@
 // | `judge` | black-box testing: histories, progress, costs and the directed search |
 // | `trace` | the readable record of a run |
 // | `grade`, `success`, `regress` | graded tests, their count of successes, and recorded failures |
-// | `report`, `protocol`, `printed` | a test's settings, its report, and its captured output |
+// | `report`, `printed` | a test's settings, its report, and its captured output |
 // | `erased`, `sort` | type erasure and sorting that keep generic code quick to compile |
 // | `shared`, `files`, `internal` | a copy-on-write pointer, atomic writes, and other helpers |
 // | `prelude`, `example` | the usual imports, and the system that the docs use as an example |
@@ -116,60 +115,38 @@ pub mod linear;
 pub mod prelude;
 pub mod txn;
 
-// Tests get what they need from these through the re-exports below. The rest is for the workbook's
-// own labs and tools.
-#[doc(hidden)]
-pub mod check;
-#[doc(hidden)]
-pub mod disk;
-#[doc(hidden)]
-pub mod drift;
-#[doc(hidden)]
-pub mod files;
-#[doc(hidden)]
-pub mod grade;
-#[doc(hidden)]
-pub mod interactive;
 #[doc(hidden)]
 pub mod internal;
-#[doc(hidden)]
-pub mod key;
-#[doc(hidden)]
-pub mod machine;
-#[doc(hidden)]
-pub mod regress;
-#[doc(hidden)]
-pub mod runs;
-#[doc(hidden)]
-pub mod scenario;
-#[doc(hidden)]
-pub mod script;
-#[doc(hidden)]
-pub mod shared;
-#[doc(hidden)]
-pub mod shrink;
-#[doc(hidden)]
-pub mod small;
-#[doc(hidden)]
-pub mod success;
-#[doc(hidden)]
-pub mod swarm;
-#[doc(hidden)]
-pub mod time;
-#[doc(hidden)]
-pub mod trace;
 
 mod assumption;
 mod breadcrumb;
+mod check;
 mod clock;
 mod digest;
+mod disk;
+mod drift;
 mod erased;
+mod files;
+mod grade;
+mod interactive;
+mod key;
+mod machine;
 mod name;
 mod panics;
 mod printed;
-mod protocol;
+mod regress;
 mod report;
+mod runs;
+mod scenario;
+mod script;
+mod shared;
+mod shrink;
+mod small;
 mod sort;
+mod success;
+mod swarm;
+mod time;
+mod trace;
 mod wire;
 mod world;
 
@@ -184,17 +161,4 @@ pub use {
     scenario::{Ask, BandLabel, Label, Retries, Scenario, Show, Turn},
     script::Script,
     time::{SimTime, ms},
-};
-
-#[doc(hidden)]
-pub use {
-    erased::Erased,
-    fault::Aim,
-    name::Name,
-    panics::Panic,
-    protocol::Verdict,
-    runs::{RunSpec, run},
-    small::{Map, Set},
-    swarm::Swarm,
-    world::steered,
 };

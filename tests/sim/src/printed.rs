@@ -4,7 +4,7 @@
 //! Under `cargo lab` and `cargo replay`, stdout and stderr go to one file, which this process can
 //! read back and truncate. Anywhere else, nothing is captured, and output appears as usual.
 
-use crate::protocol::REMARK;
+use sim_trace::protocol::REMARK;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::sync::LazyLock;

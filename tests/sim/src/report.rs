@@ -6,12 +6,12 @@
 mod lists;
 
 use crate::internal::seed_key;
-use crate::internal::text::floor_char_boundary;
 use crate::key::{FaultKey, mix, parse_keys, print_keys};
-use crate::protocol::{Record, Verdict};
 use crate::scenario::{Scenario, Takeover};
-use crate::trace::{self, Facts, Trace};
+use crate::trace::{self, Trace};
 use node::Node;
+use sim_trace::boundaries::floor_char_boundary;
+use sim_trace::protocol::{Record, Verdict};
 use std::env;
 use std::fs;
 use std::hash::Hasher;
@@ -33,50 +33,48 @@ pub(crate) fn truncate(mut text: String, max_bytes: usize) -> String {
     text
 }
 
-impl Record {
-    /// Truncates the message, because the test's result would be lost if the report file got too
-    /// large.
-    pub(crate) fn shortened(mut self) -> Self {
-        self.message = truncate(self.message, MAX_MESSAGE_BYTES);
-        self
+/// Truncates the message, because the test's result would be lost if the report file got too
+/// large.
+pub(crate) fn shorten(mut record: Record) -> Record {
+    record.message = truncate(record.message, MAX_MESSAGE_BYTES);
+    record
+}
+
+/// Formats a failure for plain `cargo test`.
+pub(crate) fn describe(record: &Record) -> String {
+    let invariant = record.invariant.trim_start_matches("the kit: ");
+    let label = match record.outcome {
+        Verdict::Todo => "not yet implemented",
+        Verdict::Panicked => "a panic",
+        _ => invariant,
+    };
+    let mut text = format!("{label}: {}", lists::wrap(&record.message));
+    if let Some(location) = &record.location {
+        text += &format!("\n  at {location}");
     }
 
-    /// Formats a failure for plain `cargo test`.
-    pub(crate) fn describe(&self) -> String {
-        let invariant = self.invariant.trim_start_matches("the kit: ");
-        let label = match self.outcome {
-            Verdict::Todo => "not yet implemented",
-            Verdict::Panicked => "a panic",
-            _ => invariant,
+    if let Some(seed) = record.seed {
+        let faults = record
+            .kept
+            .iter()
+            .filter(|key| key.parse().is_ok_and(|key: FaultKey| key.is_fault()));
+        let summary = match (faults.count(), record.of.unwrap_or_default()) {
+            (0, _) => "it fails without any fault".to_string(),
+            // A judge's list groups related faults, so our count wouldn't match it.
+            _ if record.message.contains(crate::judge::FAULTS_HEADING) => {
+                "with the faults above".to_string()
+            }
+            (kept, 0) => format!("with {kept} of its faults"),
+            (1, total) => format!("1 of its {total} faults is enough"),
+            (kept, total) => format!("{kept} of its {total} faults are enough"),
         };
-        let mut text = format!("{label}: {}", lists::wrap(&self.message));
-        if let Some(location) = &self.location {
-            text += &format!("\n  at {location}");
-        }
-
-        if let Some(seed) = self.seed {
-            let faults = self
-                .kept
-                .iter()
-                .filter(|key| key.parse().is_ok_and(|key: FaultKey| key.is_fault()));
-            let summary = match (faults.count(), self.of.unwrap_or_default()) {
-                (0, _) => "it fails without any fault".to_string(),
-                // A judge's list groups related faults, so our count wouldn't match it.
-                _ if self.message.contains(crate::judge::FAULTS_HEADING) => {
-                    "with the faults above".to_string()
-                }
-                (kept, 0) => format!("with {kept} of its faults"),
-                (1, total) => format!("1 of its {total} faults is enough"),
-                (kept, total) => format!("{kept} of its {total} faults are enough"),
-            };
-            text += &format!("\n  seed {seed}, {summary}");
-        }
-
-        if let Some(replay) = &self.replay {
-            text += &format!("\n  replay: {replay}");
-        }
-        text
+        text += &format!("\n  seed {seed}, {summary}");
     }
+
+    if let Some(replay) = &record.replay {
+        text += &format!("\n  replay: {replay}");
+    }
+    text
 }
 
 /// The file through which a test reports to `cargo lab`.
@@ -148,9 +146,6 @@ pub(crate) struct Settings {
     pub(crate) count: bool,
     /// `LAB_DETAILED`: the trace is [detailed](crate::Scenario::detailed).
     pub(crate) detailed: bool,
-    /// `LAB_WHOLE`, deprecated for `LAB_DETAILED`: a traced run isn't
-    /// [focused](crate::Scenario::focused).
-    whole: bool,
     /// `LAB_PART`: the [part](Trace::part) of the test to replay.
     pub(crate) part: Option<u64>,
     /// `LAB_TAKEOVER`: [`Takeover::after`] followed by the choices, separated by commas.
@@ -188,7 +183,6 @@ impl Settings {
             part: env_number("LAB_PART"),
             takeover: env_text("LAB_TAKEOVER").as_deref().map(parse_takeover),
             parts: 0,
-            whole: env_flag("LAB_WHOLE"),
             detailed: env_flag("LAB_DETAILED"),
         }
     }
@@ -226,18 +220,13 @@ impl Settings {
     /// Returns a copy of `scenario` that records the extra details a replay asked for, or `None` if
     /// this part only needs the usual trace.
     pub(crate) fn with_details<N: Node>(&self, scenario: &Scenario<N>) -> Option<Scenario<N>> {
-        if !self.is_wanted() || !(self.detailed || self.whole) {
+        if !self.is_wanted() || !self.detailed {
             return None;
         }
 
         let mut scenario = scenario.clone();
-        if self.detailed {
-            scenario.detailed = true;
-            scenario.takeover = self.takeover.clone();
-        }
-        if self.whole {
-            scenario.focused = false;
-        }
+        scenario.internal.detailed = true;
+        scenario.internal.takeover = self.takeover.clone();
         Some(scenario)
     }
 
@@ -290,12 +279,12 @@ impl Settings {
 
     /// Writes the trace to the requested files. If `LAB_TRACE` isn't set and the run failed, prints
     /// the nodes' notes so that they appear in the test's output.
-    pub(crate) fn save_trace(&self, trace: &Trace, facts: &Facts, failed: bool) {
+    pub(crate) fn save_trace(&self, trace: &Trace, failed: bool) {
         let to_json = || {
             if self.is_for_debugger() {
-                trace.to_json_with(facts)
-            } else {
                 trace.to_json()
+            } else {
+                trace.to_json_without_facts()
             }
         };
 

@@ -1,7 +1,5 @@
 //! Runs a scenario with a single seed. Swarms and the shrinker are built on this.
 
-mod options;
-
 use crate::call::Call;
 use crate::check::{Checker, Violation};
 use crate::erased::Erased;
@@ -11,13 +9,10 @@ use crate::panics::Panic;
 use crate::printed::Printed;
 use crate::scenario::Scenario;
 use crate::time::SimTime;
-use crate::trace::{Facts, Trace};
+use crate::trace::Trace;
 use crate::world::World;
 use node::{Addr, Node};
 use std::sync::Arc;
-
-pub use crate::protocol::DEFAULT_SEEDS;
-pub use options::RunOptions;
 
 /// Selects one run of a scenario, and what to record about it.
 #[derive(Clone, Debug, Default)]
@@ -32,7 +27,29 @@ pub struct RunSpec {
     pub hash: bool,
 }
 
+impl RunSpec {
+    /// Selects the run with this seed and all of its faults, without a trace or a hash.
+    pub fn new(seed: u64) -> Self {
+        RunSpec {
+            seed,
+            ..RunSpec::default()
+        }
+    }
+
+    /// Restricts the run to these of the seed's faults.
+    pub fn keeping(self, faults: impl IntoIterator<Item = FaultKey>) -> Self {
+        let kept = Some(faults.into_iter().collect());
+        RunSpec { kept, ..self }
+    }
+
+    /// Sets [`RunSpec::trace`].
+    pub fn traced(self, trace: bool) -> Self {
+        RunSpec { trace, ..self }
+    }
+}
+
 /// The result of a run.
+#[non_exhaustive]
 pub struct Outcome<N: Node> {
     /// The first broken invariant.
     pub failure: Option<Failure>,
@@ -54,15 +71,6 @@ pub struct Outcome<N: Node> {
     pub calls: Vec<Call<N::Op, N::Ret>>,
     /// The trace, if [`RunSpec::trace`] was set.
     pub trace: Option<Trace>,
-}
-
-/// An [`Outcome`] with additional results, as returned by [`run_with`].
-#[non_exhaustive]
-pub struct Finished<N: Node> {
-    /// What [`run`] returns.
-    pub outcome: Outcome<N>,
-    /// The facts that go with the trace. They're empty if the run wasn't traced.
-    pub facts: Facts,
     /// If the run replayed entire phases of a search, the keys that describe the same run as a
     /// schedule.
     pub(crate) itemized: Option<Vec<FaultKey>>,
@@ -70,6 +78,7 @@ pub struct Finished<N: Node> {
 
 /// Why a run failed.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub struct Failure {
     /// The broken invariant.
     pub violation: Violation,
@@ -90,36 +99,17 @@ pub fn run<N: Node, C: Checker<N>>(
     run_shared(&Arc::new(scenario.clone()), Erased::new(checker), spec)
 }
 
-/// Like [`run`], but doesn't clone the scenario.
-pub fn run_shared<N: Node, C: Checker<N>>(
+/// Makes a plain or a directed run without cloning the scenario, and discards what the nodes printed.
+pub(crate) fn run_shared<N: Node, C: Checker<N>>(
     scenario: &Arc<Scenario<N>>,
     checker: C,
     spec: &RunSpec,
 ) -> Outcome<N> {
-    run_shared_with(scenario, checker, &spec.clone().into()).outcome
-}
-
-/// Like [`run`], but with option and result types that later releases can extend.
-pub fn run_with<N: Node, C: Checker<N>>(
-    scenario: &Scenario<N>,
-    checker: C,
-    options: &RunOptions,
-) -> Finished<N> {
-    run_shared_with(&Arc::new(scenario.clone()), Erased::new(checker), options)
-}
-
-/// Makes a plain or a directed run, and discards what the nodes printed. The other functions in
-/// this module all call this one.
-pub(crate) fn run_shared_with<N: Node, C: Checker<N>>(
-    scenario: &Arc<Scenario<N>>,
-    checker: C,
-    options: &RunOptions,
-) -> Finished<N> {
     let printed = Printed::from_here();
-    let finished = match scenario.search {
-        Some(search) => (search.run)(search, scenario, Erased::new_or_clone(checker), options),
-        None => World::run(scenario, checker, options),
+    let outcome = match scenario.internal.search {
+        Some(search) => (search.run)(search, scenario, Erased::new_or_clone(checker), spec),
+        None => World::run(scenario, checker, spec),
     };
     printed.discard();
-    finished
+    outcome
 }

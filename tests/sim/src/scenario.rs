@@ -6,7 +6,7 @@ mod fields;
 mod names;
 mod recording;
 
-pub use clients::{Ask, Client, IsGood, NextOp, Retired, Retries, Turn};
+pub use clients::{Ask, Client, IsGood, Retired, Retries, Turn};
 pub use fields::WithoutDebug;
 pub use recording::{Recording, Takeover};
 
@@ -55,34 +55,6 @@ pub struct Scenario<N: Node> {
     pub quiet: Duration,
     /// How far into the quiet time clients keep starting operations. The default is zero.
     pub asks_after_faults: Duration,
-    /// See [`Scenario::retiring`].
-    #[doc(hidden)]
-    pub retired: Option<Retired<N>>,
-    /// Whether a failure's operations are shrunk more thoroughly, and listed in its report.
-    /// [`crate::Test::judge`] sets this, as do searches and stories.
-    #[doc(hidden)]
-    pub focused: bool,
-    /// Whether a trace has every event, along with the nodes' fields and source lines.
-    /// `cargo lab replay` sets this.
-    #[doc(hidden)]
-    pub detailed: bool,
-    /// If set, a reader's choices replace the end of a traced run. `cargo lab replay --from` sets
-    /// this.
-    #[doc(hidden)]
-    pub takeover: Option<Takeover>,
-    /// See [`Scenario::showing_fields`].
-    #[doc(hidden)]
-    pub fields: Option<fn(&N) -> String>,
-    /// The search that directs each random run. [`crate::Test::search`] sets this.
-    #[doc(hidden)]
-    pub search: Option<Search<N>>,
-    /// Rewrites a trace that has all recorded events, for a lab that presents its runs in its own
-    /// way.
-    #[doc(hidden)]
-    pub draw: Option<fn(&Recording<'_, N>, &mut Trace)>,
-    /// What to look for when two runs of one seed differ.
-    #[doc(hidden)]
-    pub replay_advice: &'static str,
     /// The faults that may happen.
     pub faults: Faults<N>,
     /// How traces show messages, operations and states.
@@ -102,13 +74,48 @@ pub struct Scenario<N: Node> {
     pub fifo: bool,
     /// Decides which responses count as successes. A graded test doesn't pass without any.
     pub success: Option<IsGood<N>>,
-    /// See [`Scenario::must_succeed`].
-    #[doc(hidden)]
-    pub coverage: Option<(f64, IsGood<N>)>,
     /// A handler with more effects than this is reported as a send loop.
     pub max_effects: usize,
     /// More events than this in one millisecond of true time are reported as a send loop.
     pub max_events_per_ms: u32,
+    /// It's only public so that `..Scenario::new(lab)` compiles.
+    #[doc(hidden)]
+    pub internal: Internal<N>,
+}
+
+/// The settings of a [`Scenario`] that its methods and the workbook's own tools set.
+pub struct Internal<N: Node> {
+    /// See [`Scenario::retiring`].
+    pub retired: Option<Retired<N>>,
+    /// Whether a failure's operations are shrunk more thoroughly, and listed in its report.
+    /// [`crate::Test::judge`] sets this, as do searches and stories.
+    pub focused: bool,
+    /// Whether a trace has every event, along with the nodes' fields and source lines.
+    /// `cargo lab replay` sets this.
+    pub detailed: bool,
+    /// If set, a reader's choices replace the end of a traced run. `cargo lab replay --from` sets
+    /// this.
+    pub takeover: Option<Takeover>,
+    /// See [`Scenario::showing_fields`].
+    pub fields: Option<fn(&N) -> String>,
+    /// The search that directs each random run. [`crate::Test::search`] sets this.
+    pub search: Option<Search<N>>,
+    /// Rewrites a trace that has all recorded events, for a lab that presents its runs in its own
+    /// way.
+    pub draw: Option<fn(&Recording<'_, N>, &mut Trace)>,
+    /// What to look for when two runs of one seed differ.
+    pub replay_advice: &'static str,
+    /// See [`Scenario::must_succeed`].
+    pub coverage: Option<(f64, IsGood<N>)>,
+}
+
+impl<N: Node> Clone for Internal<N> {
+    fn clone(&self) -> Self {
+        Internal {
+            takeover: self.takeover.clone(),
+            ..*self
+        }
+    }
 }
 
 /// One node of a scenario.
@@ -220,7 +227,7 @@ impl<N: Node> Clone for Scenario<N> {
             delay: self.delay.clone(),
             faults: self.faults.clone(),
             stops: self.stops.clone(),
-            takeover: self.takeover.clone(),
+            internal: self.internal.clone(),
             ..*self
         }
     }
@@ -250,15 +257,6 @@ impl<N: Node> Scenario<N> {
             horizon: ms(5_000),
             quiet: ms(2_000),
             asks_after_faults: Duration::ZERO,
-            retired: None,
-            focused: false,
-            detailed: false,
-            takeover: None,
-            fields: None,
-            search: None,
-            draw: None,
-            replay_advice: "Look for a HashMap or HashSet, a static, or a clock or randomness \
-                that doesn't come from `cx`",
             faults: Faults::none(),
             show: Show::default(),
             wire: false,
@@ -266,9 +264,20 @@ impl<N: Node> Scenario<N> {
             stops: Vec::new(),
             fifo: false,
             success: None,
-            coverage: None,
             max_effects: 10_000,
             max_events_per_ms: 20_000,
+            internal: Internal {
+                retired: None,
+                focused: false,
+                detailed: false,
+                takeover: None,
+                fields: None,
+                search: None,
+                draw: None,
+                replay_advice: "Look for a HashMap or HashSet, a static, or a clock or randomness \
+                that doesn't come from `cx`",
+                coverage: None,
+            },
         }
     }
 
@@ -374,14 +383,15 @@ impl<N: Node> Scenario<N> {
     /// Requires that at least the fraction `share` of a swarm's operations, across all its runs,
     /// get a response that satisfies `is_success`.
     pub fn must_succeed(mut self, share: f64, is_success: IsGood<N>) -> Self {
-        self.coverage = Some((share, is_success));
+        self.internal.coverage = Some((share, is_success));
         self
     }
 
     /// Returns the fraction of a swarm's operations that have to succeed, and the definition of
     /// success. Even a fraction of 0 requires one success.
     pub(crate) fn required_successes(&self) -> Option<(f64, IsGood<N>)> {
-        self.coverage
+        self.internal
+            .coverage
             .or(self.success.map(|is_success| (0.0, is_success)))
     }
 

@@ -16,7 +16,7 @@ use crate::runs::Failure;
 use crate::scenario::Scenario;
 use crate::success::Tally;
 use crate::time::{SimTime, micros};
-use crate::trace::{Facts, Trace};
+use crate::trace::Trace;
 use crate::world::{Host, World};
 use node::{Addr, LocalTime, Node, OpId};
 use std::panic::{Location, resume_unwind};
@@ -49,6 +49,7 @@ pub(crate) type Schedule<'s, N> = &'s mut dyn FnMut(&mut Script<N>);
 struct Ended;
 
 /// The result of a script.
+#[non_exhaustive]
 pub struct Played<T> {
     /// What the schedule returned, or `None` if it didn't finish.
     pub value: Option<T>,
@@ -79,28 +80,15 @@ impl<N: Node> Script<N> {
         label: &str,
         schedule: impl FnOnce(&mut Self) -> T,
     ) -> Played<T> {
-        let (played, _) = Script::play_with_facts(scenario, checker, label, schedule);
-        played
-    }
-
-    /// Like [`Script::play`], but also returns the trace's facts.
-    #[track_caller]
-    #[doc(hidden)]
-    pub fn play_with_facts<T>(
-        scenario: &Scenario<N>,
-        checker: impl Checker<N>,
-        label: &str,
-        schedule: impl FnOnce(&mut Self) -> T,
-    ) -> (Played<T>, Facts) {
         let mut once = Some(schedule);
         let mut value = None;
         let schedule =
             &mut |script: &mut Self| value = once.take().map(|schedule| schedule(script));
         // Inside a closure, the caller's location would be this file.
         let caller = Location::caller();
-        let (played, facts) = Script::run(scenario, Erased::new(checker), label, schedule, caller);
+        let played = Script::run(scenario, Erased::new(checker), label, schedule, caller);
 
-        let played = Played {
+        Played {
             value: played.value.and(value),
             checks: played.checks,
             failure: played.failure,
@@ -108,8 +96,7 @@ impl<N: Node> Script<N> {
             unknown: played.unknown,
             tally: played.tally,
             trace: played.trace,
-        };
-        (played, facts)
+        }
     }
 
     /// Does the work of [`Script::play`]. It's only generic over the node, so all of a lab's
@@ -120,7 +107,7 @@ impl<N: Node> Script<N> {
         label: &str,
         schedule: Schedule<'_, N>,
         caller: &Location<'_>,
-    ) -> (Played<()>, Facts) {
+    ) -> Played<()> {
         let mut script = Script {
             world: World::scripted(scenario, checker),
             label: label.to_string(),
@@ -139,7 +126,7 @@ impl<N: Node> Script<N> {
         script.conclude(played)
     }
 
-    fn conclude(mut self, played: Result<(), panics::Panic>) -> (Played<()>, Facts) {
+    fn conclude(mut self, played: Result<(), panics::Panic>) -> Played<()> {
         if let Err(panic) = &played
             && !self.world.failed()
             && self.unknown.is_none()
@@ -160,8 +147,8 @@ impl<N: Node> Script<N> {
         tally.add(self.explored);
         let failure = self.world.take_failure();
         let recorded = self.world.take_trace(failure.as_ref(), Vec::new());
-        let (trace, facts) = recorded.expect("a script is always recorded");
-        let played = Played {
+        let trace = recorded.expect("a script is always recorded");
+        Played {
             value: if failure.is_none() { played.ok() } else { None },
             checks: self.checks + self.world.handlers(),
             failure,
@@ -169,8 +156,7 @@ impl<N: Node> Script<N> {
             unknown: self.unknown,
             tally,
             trace,
-        };
-        (played, facts)
+        }
     }
 
     /// Ends the script if an invariant is broken.

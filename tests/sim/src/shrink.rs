@@ -7,7 +7,7 @@
 
 use crate::check::Checker;
 use crate::key::{FaultKey, FaultKind, Tag};
-use crate::runs::{Failure, Outcome, RunSpec, run_shared_with};
+use crate::runs::{Failure, Outcome, RunSpec, run_shared};
 use crate::scenario::Scenario;
 use crate::small::Set;
 use node::Node;
@@ -125,17 +125,17 @@ pub fn shrink<N: Node, C: Checker<N>>(
     outcome: &Outcome<N>,
 ) -> Option<Shrunk> {
     let run = |spec: &RunSpec| {
-        let finished = run_shared_with(scenario, checker.clone(), &spec.clone().into());
+        let mut outcome = run_shared(scenario, checker.clone(), spec);
         Replay {
-            itemized: finished.itemized,
-            ..Replay::from_outcome(&finished.outcome)
+            itemized: outcome.itemized.take(),
+            ..Replay::from_outcome(&outcome)
         }
     };
     let clients = scenario.clients.len() as u32;
     shrink_with(
         &run,
         clients,
-        scenario.focused,
+        scenario.internal.focused,
         seed,
         Replay::from_outcome(outcome),
     )

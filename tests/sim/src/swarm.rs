@@ -9,12 +9,12 @@ use crate::check::Checker;
 use crate::judge::{Costs, explain};
 use crate::key::FaultKey;
 use crate::panics::keeping_backtrace;
-use crate::regress::Regression;
+use crate::regress::{Regression, kept_faults};
 use crate::report::Settings;
-use crate::runs::{Finished, Outcome, RunSpec, run_shared, run_shared_with};
+use crate::runs::{Outcome, RunSpec, run_shared};
 use crate::scenario::Scenario;
 use crate::shrink::{Shrunk, shrink};
-use crate::trace::{Facts, Trace};
+use crate::trace::Trace;
 use crate::world::search;
 use node::Node;
 use std::ops::Range;
@@ -89,47 +89,46 @@ pub(crate) enum Effort {
     Handlers(u64),
 }
 
-/// Runs a swarm, in which each seed selects one of the scenarios. Also returns the facts for
-/// [`Swarm::trace`].
+/// Runs a swarm, in which each seed selects one of the scenarios.
 pub(crate) fn swarm<N: Node, C: Checker<N>>(
     scenarios: &[Scenario<N>],
     effort: Effort,
     checker: &C,
     settings: &Settings,
     recorded: &[Regression],
-) -> (Swarm, Facts) {
+) -> Swarm {
     let mut runner = SwarmRunner::new(scenarios, checker, settings);
     // A test can have several swarms, and the keys to replay may be from another one.
     let belongs_here = |kept: &Option<Vec<FaultKey>>| {
         let plans_them =
             |search| search::could_have_planned(&search, kept.as_deref().unwrap_or_default());
         could_have_made(&scenarios[0], kept.as_deref())
-            && scenarios[0].search.is_none_or(plans_them)
+            && scenarios[0].internal.search.is_none_or(plans_them)
     };
 
     if let Some(seed) = settings.seed {
         if belongs_here(&settings.keep) {
             runner.replay(seed, settings.keep.clone());
         }
-        return runner.finish();
+        return runner.swarm;
     }
 
     for regression in recorded
         .iter()
-        .filter(|regression| belongs_here(&regression.kept()))
+        .filter(|regression| belongs_here(&kept_faults(regression)))
     {
-        let outcome = runner.run(regression.seed, regression.kept());
+        let outcome = runner.run(regression.seed, kept_faults(regression));
         if outcome.failure.is_some() && !settings.count {
             runner.keep_smallest(vec![(regression.seed, outcome)]);
             runner.trace_failure();
-            return runner.finish();
+            return runner.swarm;
         }
     }
     // Recorded runs are shrunk and differ between learners, so they don't count toward a budget.
     runner.swarm.costs = Costs::default();
 
     runner.run_new_seeds(effort);
-    runner.finish()
+    runner.swarm
 }
 
 /// Returns whether the `kept` keys are from the kind of run that `scenario` makes: a search, a
@@ -137,10 +136,11 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
 fn could_have_made<N: Node>(scenario: &Scenario<N>, kept: Option<&[FaultKey]>) -> bool {
     let keys = kept.unwrap_or_default();
     let story = scenario
+        .internal
         .search
         .and_then(|search| search.story)
         .map(|(key, _)| key);
-    keys.iter().any(FaultKey::is_phase) == scenario.search.is_some()
+    keys.iter().any(FaultKey::is_phase) == scenario.internal.search.is_some()
         && keys.iter().copied().find(FaultKey::is_story) == story
 }
 
@@ -161,8 +161,6 @@ struct SwarmRunner<'c, N: Node, C> {
     checker: &'c C,
     settings: &'c Settings,
     swarm: Swarm,
-    /// The facts that go with the swarm's trace.
-    facts: Facts,
     /// The seed and hash of each of the first runs, for the audit.
     first_runs: Vec<(u64, u64)>,
 }
@@ -174,7 +172,6 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             checker,
             settings,
             swarm: Swarm::default(),
-            facts: Facts::default(),
             first_runs: Vec::new(),
         }
     }
@@ -243,23 +240,19 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
         }
     }
 
-    fn finish(self) -> (Swarm, Facts) {
-        (self.swarm, self.facts)
-    }
-
     fn scenario(&self, seed: u64) -> Arc<Scenario<N>> {
         self.scenarios[(seed % self.scenarios.len() as u64) as usize].clone()
     }
 
     /// Makes a run without adding it to the swarm's totals.
-    fn run_uncounted(&self, spec: &RunSpec) -> Finished<N> {
+    fn run_uncounted(&self, spec: &RunSpec) -> Outcome<N> {
         let mut scenario = self.scenario(spec.seed);
         if spec.trace
             && let Some(detailed) = self.settings.with_details(&scenario)
         {
             scenario = Arc::new(detailed);
         }
-        run_shared_with(&scenario, self.checker.clone(), &spec.clone().into())
+        run_shared(&scenario, self.checker.clone(), spec)
     }
 
     fn run(&mut self, seed: u64, kept: Option<Vec<FaultKey>>) -> Outcome<N> {
@@ -268,16 +261,15 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             kept,
             ..RunSpec::default()
         };
-        self.run_counted(&spec).outcome
+        self.run_counted(&spec)
     }
 
-    fn run_counted(&mut self, spec: &RunSpec) -> Finished<N> {
+    fn run_counted(&mut self, spec: &RunSpec) -> Outcome<N> {
         let scenario = self.scenario(spec.seed);
-        let finished = self.run_uncounted(spec);
-        let outcome = &finished.outcome;
+        let outcome = self.run_uncounted(spec);
 
-        if scenario.focused {
-            self.swarm.costs.add(&scenario, outcome);
+        if scenario.internal.focused {
+            self.swarm.costs.add(&scenario, &outcome);
         }
         self.swarm.runs += 1;
         self.swarm.handlers += outcome.handlers;
@@ -290,7 +282,7 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
                 .filter(|call| call.answer().is_some_and(is_success))
                 .count() as u64;
         }
-        finished
+        outcome
     }
 
     /// Makes the swarm's `i`th run. The first [`TWICE`] are repeated, and any difference is
@@ -305,7 +297,7 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             hash: true,
             ..RunSpec::default()
         };
-        let first = self.run_counted(&spec).outcome;
+        let first = self.run_counted(&spec);
         let second = run_shared(&self.scenario(seed), self.checker.clone(), &spec);
         if (first.hash, &first.failure) != (second.hash, &second.failure) {
             self.report_difference(&spec, &first);
@@ -325,7 +317,7 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             self.swarm.hits = self.swarm.hits.max(1);
             spent += shrunk.handlers;
 
-            let is_judged = self.scenarios[0].focused;
+            let is_judged = self.scenarios[0].internal.focused;
             let best = self.swarm.found.as_ref();
             if best.is_none_or(|best| rank(&shrunk, is_judged) < rank(best, is_judged)) {
                 self.swarm.found = Some(shrunk);
@@ -347,15 +339,10 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             hash: false,
         };
         let scenario = self.scenario(found.seed);
-        let Finished {
-            outcome: traced,
-            facts,
-            ..
-        } = self.run_uncounted(&spec);
+        let traced = self.run_uncounted(&spec);
 
         let broken = keeping_backtrace(|| self.broken_assumption(&found, traced.failure.as_ref()));
         self.swarm.trace = traced.trace;
-        self.facts = facts;
         if let Some(violation) = broken {
             return self.report_instead(found, violation);
         }
@@ -380,14 +367,13 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             trace: true,
             hash: true,
         };
-        let Finished { outcome, facts, .. } = self.run_counted(&spec);
-        let second = self.run_uncounted(&spec).outcome;
+        let outcome = self.run_counted(&spec);
+        let second = self.run_uncounted(&spec);
         if (outcome.hash, &outcome.failure) != (second.hash, &second.failure) {
             return self.report_difference(&spec, &outcome);
         }
 
         self.swarm.trace = outcome.trace;
-        self.facts = facts;
         if let Some(failure) = outcome.failure {
             self.swarm.hits = 1;
             let mut found = Shrunk {

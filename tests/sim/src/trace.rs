@@ -9,30 +9,22 @@
 //! along with its [`Detail`]. `tests/tools/debugger` decides which of those a learner sees.
 //! Anything else that tools need to know about the run is in its [`Facts`].
 
-pub(crate) mod duration;
-mod facts;
 pub(crate) mod fields;
 mod figure;
-mod file;
-mod format;
-#[expect(dead_code, reason = "the debugger uses the rest")]
-pub(crate) mod links;
 mod narrate;
-mod parts;
-mod text;
 
-pub use facts::{Contrast, Damage, EventId, Facts, FaultImpact, HeldCall, Truncation};
+pub(crate) use sim_trace::{duration, format, links, parts};
+
 pub use fields::Fields;
 pub use figure::{escape, figure};
-pub use file::TraceError;
 pub use format::{
     Band, Change, Class, Detail, Event, Fault, Kind, Lane, Offer, Replay, Splice, Trace, VERSION,
     Violation,
 };
 pub(crate) use narrate::notes;
 pub use narrate::{Narrator, ViewChange, clock_text, in_words, value_text};
-#[expect(deprecated)]
-pub use text::text;
+pub use sim_trace::TraceError;
+pub use sim_trace::facts::{Damage, EventId, Facts, FaultImpact, HeldCall, Truncation};
 
 /// The placeholder for a message without a label in a fault's description. A lab that labels its
 /// messages after the run replaces it.

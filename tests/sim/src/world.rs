@@ -211,7 +211,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let recorder = Recorder::new(&self.core.scenario, seed);
         self.core.net.recorder = Some(Box::new(recorder));
         for host in &mut self.core.hosts {
-            host.machine.origins = self.core.scenario.detailed.then(Vec::new);
+            host.machine.origins = self.core.scenario.internal.detailed.then(Vec::new);
         }
     }
 

@@ -6,9 +6,9 @@ use crate::findings::{Findings, Row, Verdict};
 use node::{Addr, LocalTime, Node, OpId};
 use serde_json::{Value, json};
 use sim::call::Ret;
-use sim::check::Look;
+use sim::internal::{Erased, Look};
 use sim::judge::Progress;
-use sim::{Call, Checker, Erased, Event, Retries, Scenario, SimTime, Step, Violation};
+use sim::{Call, Checker, Event, Retries, Scenario, SimTime, Step, Violation};
 use std::sync::mpsc::Receiver;
 use tokio::sync::oneshot;
 

@@ -20,8 +20,8 @@ use mine_raft as measured;
 use measured::{Config, Entry, Payload, Raft, Term, View};
 use node::Addr;
 use shared::{Findings, Table};
-use sim::key::Draw;
-use sim::{Checker, Faults, RunSpec, Scenario, Step, Violation, ms, run};
+use sim::internal::{RunSpec, run};
+use sim::{Checker, Draw, Faults, Scenario, Step, Violation, ms};
 use std::process::ExitCode;
 use std::time::Duration;
 

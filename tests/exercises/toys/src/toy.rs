@@ -6,8 +6,8 @@ use serde_json::{Map, Value};
 pub use crate::setup::{Knob, Setup};
 pub use node::{Addr, OpId};
 pub use serde::{Deserialize, Serialize};
+pub use sim::internal::trace::Class;
 pub use sim::ms;
-pub use sim::trace::Class;
 
 /// The state of one node. A toy with several roles is an enum.
 pub trait Toy: Sized {

@@ -1,6 +1,7 @@
 use cache::{Cast, Key, Op, Ret, Version, View};
 use node::{Addr, OpId};
-use sim::{Checker, Event, Map, SimTime, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, SimTime, Step, Violation};
 use std::time::Duration;
 
 /// Checks **C-I1 BoundedStaleness** of `invariants.md`.

@@ -1,7 +1,8 @@
 use super::{Asked, Given, handled};
 use cache::{CacheReply, CacheRequest, Cast, Key, Msg, RequestId, RowRequest};
 use node::{Addr, LocalTime};
-use sim::{Checker, Event, Map, Set, Step, Violation};
+use sim::internal::{Map, Set};
+use sim::{Checker, Event, Step, Violation};
 use std::collections::VecDeque;
 use std::time::Duration;
 

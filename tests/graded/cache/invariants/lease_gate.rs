@@ -1,7 +1,8 @@
 use super::{Asked, handled};
 use cache::{CacheRequest, Cast, Key, Token, Version, View};
 use node::Addr;
-use sim::{Checker, Event, Map, Set, Step, Violation};
+use sim::internal::{Map, Set};
+use sim::{Checker, Event, Step, Violation};
 
 /// Checks **C-I2 LeaseGate** of `invariants.md`.
 /// Tracks the tokens in the messages, and compares the copy before and after each request.

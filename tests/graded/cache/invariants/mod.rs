@@ -21,7 +21,8 @@ pub use quiescent_coherence::QuiescentCoherence;
 
 use cache::{CacheReply, CacheRequest, Cast, Key, Look, Msg, RequestId, Token};
 use node::Addr;
-use sim::{Event, Map, Step};
+use sim::internal::Map;
+use sim::{Event, Step};
 
 /// Returns the request that a cache server just handled, with its sender and ID. This only works in
 /// checkers that watch messages.

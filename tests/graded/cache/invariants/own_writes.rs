@@ -1,6 +1,7 @@
 use cache::{Cast, Key, Op, Ret, Version};
 use node::{Addr, OpId};
-use sim::{Checker, Event, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, Step, Violation};
 
 /// Checks **C-I1 OwnWrites** of `invariants.md`.
 /// Notes the frontend's last confirmed write when a read begins, and compares the answer with it.

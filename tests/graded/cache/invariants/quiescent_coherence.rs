@@ -1,6 +1,7 @@
 use cache::{Cast, Key, Op, View};
 use node::{Addr, OpId};
-use sim::{Checker, Event, Map, Set, Step, Violation};
+use sim::internal::{Map, Set};
+use sim::{Checker, Event, Step, Violation};
 
 /// Checks **C-I1 QuiescentCoherence** of `invariants.md`.
 ///

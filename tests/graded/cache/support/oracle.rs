@@ -5,7 +5,7 @@
 use cache::{
     CasUnique, Clock, Counted, Delta, Expiry, Item, Key, Mode, Store, StoreConfig, Stored, Tick,
 };
-use sim::{Map, Set};
+use sim::internal::{Map, Set};
 
 pub fn key(name: &str) -> Key {
     Key::new(name).expect("a key")

@@ -8,9 +8,10 @@ use challenges::given::closing_time::{Account, Change, Config, Id, Msg, OPENING,
 use challenges::given::closing_time::{Oracle, Rows, Store, Transfer};
 use journal::{Journal, Write};
 use node::{Addr, Node};
+use sim::internal::{Map, Set};
 use sim::judge::{Linearizable, Search, Service};
 use sim::linear::Model;
-use sim::{Ask, Checker, Event, Map, Retries, Scenario, Set, SimTime, Step, Turn, Violation, ms};
+use sim::{Ask, Checker, Event, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 use std::fmt::Display;
 
 pub const TELLERS: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];

@@ -5,10 +5,10 @@ use challenges::first_come::Registrar;
 use challenges::given::first_come::{Config, Name, Op, Ret, User};
 use node::Addr;
 use sim::explore::Scope;
+#[allow(unused_imports)] // unless the learner has removed `Debug`
+use sim::internal::WithoutDebug as _;
 use sim::judge::{Search, Service};
 use sim::linear::Model;
-#[allow(unused_imports)] // unless the learner has removed `Debug`
-use sim::scenario::WithoutDebug as _;
 use sim::{Ask, Checker, Event, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 use std::time::Duration;
 

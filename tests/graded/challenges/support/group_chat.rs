@@ -5,10 +5,10 @@ use challenges::given::group_chat::{Config, Op, Ret, Text};
 use challenges::group_chat::Phone;
 use node::{Addr, OpId};
 use sim::explore::{Budget, Scope};
-use sim::judge::{Search, operations};
 #[allow(unused_imports)] // unless the learner has removed `Debug`
-use sim::scenario::WithoutDebug as _;
-use sim::{Ask, Call, Checker, Event, Map, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
+use sim::internal::{Map, WithoutDebug as _};
+use sim::judge::{Search, operations};
+use sim::{Ask, Call, Checker, Event, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 use std::time::Duration;
 
 pub const PHONES: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];

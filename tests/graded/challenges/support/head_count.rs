@@ -4,10 +4,10 @@ use super::support::{empty_scenario, probing};
 use challenges::given::head_count::{Config, Op, Ret};
 use challenges::head_count::Door;
 use node::{Addr, OpId};
-use sim::judge::Search;
 #[allow(unused_imports)] // unless the learner has removed `Debug`
-use sim::scenario::WithoutDebug as _;
-use sim::{Ask, Call, Checker, Event, Map, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
+use sim::internal::{Map, WithoutDebug as _};
+use sim::judge::Search;
+use sim::{Ask, Call, Checker, Event, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 use std::time::Duration;
 
 pub const DOORS: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];

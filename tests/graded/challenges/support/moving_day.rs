@@ -4,10 +4,10 @@ use super::support::{empty_scenario, probing};
 use challenges::given::moving_day::{Config, Key, Op, RequestId, Resize, Ret};
 use challenges::moving_day::Server;
 use node::Addr;
+#[allow(unused_imports)] // unless the learner has removed `Debug`
+use sim::internal::WithoutDebug as _;
 use sim::judge::{Search, Service, operations};
 use sim::linear::Model;
-#[allow(unused_imports)] // unless the learner has removed `Debug`
-use sim::scenario::WithoutDebug as _;
 use sim::{Ask, Checker, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 
 pub const SERVERS: [Addr; 5] = [Addr(1), Addr(2), Addr(3), Addr(4), Addr(5)];

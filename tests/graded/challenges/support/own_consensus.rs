@@ -7,13 +7,13 @@ use super::support::{idle_client, long_outages, long_partitions, probing, restar
 use challenges::given::own_consensus::{Config, Id, Key, Op, Ret};
 use challenges::own_consensus::Server;
 use node::{Addr, Node, OpId};
+#[allow(unused_imports)] // unless the learner has removed `Debug`
+use sim::internal::{Map, WithoutDebug as _};
 use sim::judge::{Linearizable, Progress, Search, Service, Story, operations};
 use sim::linear::Model;
-#[allow(unused_imports)] // unless the learner has removed `Debug`
-use sim::scenario::WithoutDebug as _;
 use sim::{
-    After, Ask, Checker, Faults, Map, Retries, Scenario, SimTime, Step, Strike, Test, Turn,
-    Violation, ms,
+    After, Ask, Checker, Faults, Retries, Scenario, SimTime, Step, Strike, Test, Turn, Violation,
+    ms,
 };
 use std::any::Any;
 use std::ops::Range;

@@ -4,8 +4,9 @@ use super::support::{empty_scenario, probing};
 use challenges::given::price_tag::{Config, Database, Item, Op, Ret, Tag, Wire};
 use challenges::price_tag::Front;
 use node::{Addr, Node, OpId};
+use sim::internal::Map;
 use sim::judge::Search;
-use sim::{Ask, Call, Checker, Event, Map, Retries, Scenario, Step, Turn, Violation, ms};
+use sim::{Ask, Call, Checker, Event, Retries, Scenario, Step, Turn, Violation, ms};
 
 pub const FRONTS: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
 pub const DATABASE: Addr = Addr(4);

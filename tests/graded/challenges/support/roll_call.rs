@@ -4,10 +4,10 @@ use super::support::empty_scenario;
 use challenges::given::roll_call::{Config, DEADLINE, Op, Ret};
 use challenges::roll_call::Server;
 use node::Addr;
-use sim::scenario::Recording;
+use sim::internal::Recording;
 #[allow(unused_imports)] // unless the learner has removed `Debug`
-use sim::scenario::WithoutDebug as _;
-use sim::trace::{Kind, Trace};
+use sim::internal::WithoutDebug as _;
+use sim::internal::trace::{Kind, Trace};
 use sim::{Ask, Checker, Event, Faults, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

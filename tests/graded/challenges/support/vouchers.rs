@@ -5,9 +5,9 @@ use challenges::given::vouchers::{Config, Op, Ret};
 use challenges::vouchers::Office;
 use node::Addr;
 use sim::explore::Scope;
-use sim::judge::{Operation, Search, operations};
 #[allow(unused_imports)] // unless the learner has removed `Debug`
-use sim::scenario::WithoutDebug as _;
+use sim::internal::WithoutDebug as _;
+use sim::judge::{Operation, Search, operations};
 use sim::{Ask, Checker, Event, Retries, Scenario, Step, Turn, Violation, ms};
 
 pub const OFFICES: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
@@ -142,7 +142,7 @@ impl Promises {
     /// waiting and may have one.
     fn all_taken(&self, all: &[Take<'_>], refused: &Take<'_>) -> Result<(), Violation> {
         let before = all.iter().filter(|take| !refused.precedes(take));
-        let mut holders: sim::Set<&Op> = before.map(Take::op).collect();
+        let mut holders: sim::internal::Set<&Op> = before.map(Take::op).collect();
         for take in all.iter().filter(|take| take.ret() == Some(&Ret::NoneLeft)) {
             holders.remove(&take.op());
         }
@@ -150,7 +150,8 @@ impl Promises {
             return Ok(());
         }
         let (office, count) = (refused.last.node, holders.len());
-        let given: sim::Set<Ret> = all.iter().filter_map(|take| take.ret().copied()).collect();
+        let given: sim::internal::Set<Ret> =
+            all.iter().filter_map(|take| take.ret().copied()).collect();
         let missing = (0..self.0).filter(|voucher| !given.contains(&Ret::Voucher(*voucher)));
         let mut missing: Vec<String> =
             missing.map(|voucher| format!("voucher {voucher}")).collect();

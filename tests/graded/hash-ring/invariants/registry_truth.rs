@@ -3,8 +3,9 @@ use hash_ring::{
     By, Cast, CheckSpec, Incarnation, Index, Instance, KnownView, Member, Report, Request, Status,
 };
 use node::Addr;
-use sim::drift::{longest, shortest};
-use sim::{Checker, Event, Map, SimTime, Step, Violation, ms};
+use sim::internal::Map;
+use sim::internal::drift::{longest, shortest};
+use sim::{Checker, Event, SimTime, Step, Violation, ms};
 use std::time::Duration;
 
 const NAME: &str = "B-I6 RegistryTruth";

@@ -1,7 +1,8 @@
 use super::{catalog, passing};
 use hash_ring::{BalancerView, Cast, Member, Msg, Op, RequestId, Ret, Service, View, capacity};
 use node::Addr;
-use sim::{Checker, Event, Map, Set, SimTime, Step, Violation};
+use sim::internal::{Map, Set};
+use sim::{Checker, Event, SimTime, Step, Violation};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -1,6 +1,7 @@
 use hash_ring::{BudgetConfig, Cast, GiveUp, Msg, Op, RequestId, Ret};
 use node::OpId;
-use sim::{Checker, Event, Set, SimTime, Step, Violation};
+use sim::internal::Set;
+use sim::{Checker, Event, SimTime, Step, Violation};
 use std::time::Duration;
 
 /// **Served.** Each idempotent request is answered by a backend. This is for runs in which a

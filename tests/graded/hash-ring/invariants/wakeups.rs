@@ -1,8 +1,9 @@
 use super::catalog;
 use hash_ring::{Cast, Index, Member, Msg, Op, Reply, Request, RequestId, Ret, Service};
 use node::{Addr, OpId};
-use sim::drift::shortest;
-use sim::{Checker, Event, Map, SimTime, Step, Violation};
+use sim::internal::Map;
+use sim::internal::drift::shortest;
+use sim::{Checker, Event, SimTime, Step, Violation};
 use std::time::Duration;
 
 const NAME: &str = "B-I7 WatchConvergence";

@@ -1,7 +1,8 @@
 use super::{catalog, passing};
 use hash_ring::{Cast, KnownView, Member, Service, View};
 use node::Addr;
-use sim::{Checker, Event, Map, SimTime, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, SimTime, Step, Violation};
 use std::time::Duration;
 
 const NAME: &str = "B-I7 WatchConvergence";

@@ -425,7 +425,7 @@ fn each_try_counts_once_in_a_long_history(t: &mut Test, seed: u64) {
         let mut model = Ejections::default();
         let mut history = Vec::new();
         for step in 0..40 {
-            let draw = sim::key::Draw::new(seed, step);
+            let draw = sim::Draw::new(seed, step);
             let ejected: Vec<Addr> =
                 FOUR.into_iter().filter(|addr| !model.is_in(&id(*addr))).collect();
             let refuses =

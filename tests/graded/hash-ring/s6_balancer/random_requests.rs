@@ -1,7 +1,7 @@
 //! Sends random requests one at a time, and compares what happens with the contracts.
 
 use super::*;
-use sim::key::Draw;
+use sim::Draw;
 
 const SEQUENCES: u64 = 40;
 const REQUESTS: u64 = 12;

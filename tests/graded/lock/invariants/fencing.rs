@@ -1,6 +1,7 @@
 use dist_lock::{Cast, CellView, Msg, Name, Owner, Reply, Request, RequestId, Token, View};
 use node::Addr;
-use sim::{Checker, Event, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, Step, Violation};
 
 /// **D-I2 Fencing**: see `invariants.md`. Records the grants, and matches each write that appears
 /// in a cell with its grant.

@@ -23,7 +23,8 @@ pub use service_mutex::ServiceMutex;
 
 use dist_lock::{Cast, Msg, Name, Owner, Proof, Request, RequestId, View};
 use node::{Addr, LocalTime};
-use sim::{Event, Map, Set, Step};
+use sim::internal::{Map, Set};
+use sim::{Event, Step};
 use std::time::Duration;
 
 /// Returns the sender, ID and content of the request that a lock server just handled. This only

@@ -1,8 +1,9 @@
 use super::handled;
 use dist_lock::{Cast, Msg, Name, Owner, Reply, Request, RequestId, View};
 use node::Addr;
-use sim::drift::shortest;
-use sim::{Checker, Event, Map, SimTime, Step, Violation};
+use sim::internal::Map;
+use sim::internal::drift::shortest;
+use sim::{Checker, Event, SimTime, Step, Violation};
 
 /// **D-I6 NoHerd**: see `invariants.md`. Keeps a queue of its own, and counts the clients that get
 /// `Granted` or `AskAgain` in one step.

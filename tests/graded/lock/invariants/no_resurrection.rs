@@ -1,7 +1,8 @@
 use super::{handled, lives};
 use dist_lock::{Cast, LeaseView, Msg, Name, Op, Owner, Proof, Request, RequestId, View};
 use node::Addr;
-use sim::{Checker, Event, Map, Set, Step, Violation};
+use sim::internal::{Map, Set};
+use sim::{Checker, Event, Step, Violation};
 
 /// **D-I7 NoResurrection**: see `invariants.md`. Compares the lease before and after each renewal.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]

@@ -1,7 +1,8 @@
 use super::lives;
 use dist_lock::{Cast, Name, Owner, View};
 use node::Addr;
-use sim::{Checker, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Step, Violation};
 
 /// **D-I1 ServiceMutex**: see `invariants.md`. Compares the clients' views.
 ///

@@ -1,7 +1,8 @@
 use super::{Owners, handled, lives};
 use dist_lock::{Cast, LeaseView, Name, Request, View};
 use node::Addr;
-use sim::{Checker, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Step, Violation};
 
 /// **D-I3 Ownership**: see `invariants.md`. Compares a lease before and after each request from a
 /// client other than its holder.

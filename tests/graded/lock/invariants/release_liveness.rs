@@ -1,8 +1,9 @@
 use super::{Owners, handled, lives};
 use dist_lock::{Cast, Op, Owner, Request, View};
 use node::Addr;
-use sim::drift::longest;
-use sim::{Checker, Event, Map, SimTime, Step, Violation};
+use sim::internal::Map;
+use sim::internal::drift::longest;
+use sim::{Checker, Event, SimTime, Step, Violation};
 use std::time::Duration;
 
 /// **D-I4 ReleaseLiveness**: see `invariants.md`. Counts from the grant, or from the arrival of the

@@ -1,6 +1,6 @@
 use super::{Owners, Servers, gives_back, handled};
 use dist_lock::{Cast, Name, Owner, Token, View};
-use sim::drift::shortest;
+use sim::internal::drift::shortest;
 use sim::{Checker, SimTime, Step, Violation};
 
 /// **D-I1 ServiceMutex**: see `invariants.md`. Compares each new lease with the earlier grants, in

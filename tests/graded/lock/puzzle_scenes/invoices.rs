@@ -11,7 +11,7 @@ use dist_lock::{
 use live::{AnyScene, Scene};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
-use sim::trace::Class;
+use sim::internal::trace::Class;
 use sim::{Checker, Label, Scenario, Show, Step, Violation, ms};
 use std::time::Duration;
 

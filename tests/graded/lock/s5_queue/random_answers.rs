@@ -6,7 +6,7 @@
 
 use super::session::confirming;
 use super::*;
-use sim::key::Draw;
+use sim::Draw;
 
 const SEQUENCES: u64 = 200;
 const STEPS: u64 = 12;

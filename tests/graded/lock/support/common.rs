@@ -12,7 +12,7 @@ pub mod waiting;
 
 pub use super::super::invariants::*;
 pub use runs::*;
-pub use sim::drift::{DRIFT_PPM, longest};
+pub use sim::internal::drift::{DRIFT_PPM, longest};
 pub use steps::*;
 
 use dist_lock::{

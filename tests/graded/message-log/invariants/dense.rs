@@ -1,5 +1,6 @@
 use dist_message_log::{Cast, ProducerEpoch, ProducerId, Sequence, View};
-use sim::{Checker, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Step, Violation};
 
 /// Checks **E-I5 OnceAppend** and **E-I4 Dense** of `invariants.md`.
 /// Walks through a log, and compares each sequence number with the next one of its producer epoch.

@@ -2,7 +2,8 @@
 //! [`super::NoUnread`] decide which batches those are.
 
 use dist_message_log::{Batch, Cast, LeaderEpoch, Offset, ReplicaView, View};
-use sim::{Map, Set, Step, Violation};
+use sim::internal::{Map, Set};
+use sim::{Step, Violation};
 
 /// Batches that every later leader must have.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]

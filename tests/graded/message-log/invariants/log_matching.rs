@@ -1,7 +1,8 @@
 use super::durable::same_batch;
 use dist_message_log::{Batch, Cast, LeaderEpoch, Offset, View};
 use node::Addr;
-use sim::{Checker, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Step, Violation};
 
 /// Checks **E-I2 LogMatching** of `invariants.md`.
 /// Whenever the end of a log changes, compares that log with all others.

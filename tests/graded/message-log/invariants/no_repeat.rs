@@ -1,6 +1,7 @@
 use dist_message_log::{Cast, Offset, Ret, TopicPartition};
 use node::Addr;
-use sim::{Checker, Event, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, Step, Violation};
 
 /// Checks **E-I13 NoNeedlessRepeat** of `invariants.md`. Reports any record that two polls return,
 /// so only use it in runs that meet the invariant's condition.

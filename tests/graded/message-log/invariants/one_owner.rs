@@ -1,6 +1,7 @@
 use dist_message_log::{Cast, Generation, Offset, TopicPartition, View};
 use node::Addr;
-use sim::{Checker, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Step, Violation};
 
 /// Checks **E-I6 GroupFence** of `invariants.md`.
 /// Compares the members' assignments, and reports any committed offset that goes back.

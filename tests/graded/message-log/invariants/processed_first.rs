@@ -1,6 +1,7 @@
 use dist_message_log::{Cast, Offset, Op, Ret, TopicPartition, View};
 use node::Addr;
-use sim::{Checker, Event, Map, Set, Step, Violation};
+use sim::internal::{Map, Set};
+use sim::{Checker, Event, Step, Violation};
 
 /// Checks **E-I7 ProcessedBeforeCommit** of `invariants.md`.
 /// Counts a poll's records as processed once the application polls again or commits.

@@ -1,6 +1,7 @@
 use dist_message_log::{Cast, Op, Ret, View};
 use node::OpId;
-use sim::{Checker, Event, Map, Set, Step, Violation};
+use sim::internal::{Map, Set};
+use sim::{Checker, Event, Step, Violation};
 
 /// Checks **E-I11 SendOrder** of `invariants.md`.
 /// Reads the order of sending from the records' values, which end with a number: `order 017`.

@@ -4,8 +4,7 @@ use super::{FIRST, append, file_has, has_records, small_segments};
 use crate::support::batches::*;
 use crate::support::*;
 use dist_message_log::{Acks, CastConfig, Flush, Op, Request};
-use sim::Test;
-use sim::disk::Kept;
+use sim::{Kept, Test};
 
 /// Appends batches of different sizes. A segment may only exceed the limit if it has a single
 /// batch.

@@ -1,7 +1,8 @@
 use super::{Held, changed};
 use dist_raft::{Index, Kv, KvView, Term, Update, Write, decode};
 use node::Addr;
-use sim::{Checker, Event, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, Step, Violation};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -1,7 +1,8 @@
 use super::{acknowledged, changed, handled, leaders_term, sent};
 use dist_raft::{Index, Msg, RequestVote, Term, View, Vote};
 use node::{Addr, Node};
-use sim::{Checker, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Step, Violation};
 
 const NAME: &str = "G-I7 DurableVote";
 

@@ -1,7 +1,8 @@
 use super::{changed, leaders_term, sent};
 use dist_raft::{Msg, View};
 use node::{Addr, Node};
-use sim::{Checker, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Step, Violation};
 
 /// **G-I1 ElectionSafety**, as defined in `invariants.md`. A leader is a server that shows this
 /// role, or that sends a message which only leaders send.

@@ -1,6 +1,7 @@
 use dist_raft::{Kv, KvOp, KvRet};
 use node::{Addr, OpId};
-use sim::{Checker, Event, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, Step, Violation};
 use std::collections::BTreeMap;
 
 const NAME: &str = "G-I9 ExactlyOnce";

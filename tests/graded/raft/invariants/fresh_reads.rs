@@ -1,7 +1,8 @@
 use super::views;
 use dist_raft::{Op, Raft, Ret};
 use node::{Addr, OpId};
-use sim::{Checker, Event, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, Step, Violation};
 
 /// **G-I8** for a [`Raft`] without a store: the index that a read returns is at least the highest
 /// commit index on any server when the read arrived. This doesn't need a history, so it's small

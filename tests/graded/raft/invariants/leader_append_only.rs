@@ -1,7 +1,8 @@
 use super::{Held, changed};
 use dist_raft::{Entry, Msg, View};
 use node::{Addr, Node};
-use sim::{Checker, Event, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, Step, Violation};
 
 /// For a leader: its term, the index after which its log begins, and the term and content of each
 /// entry.

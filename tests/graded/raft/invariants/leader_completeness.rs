@@ -1,7 +1,8 @@
 use super::changed;
 use dist_raft::{Index, Msg, View};
 use node::{Addr, Node};
-use sim::{Checker, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Step, Violation};
 
 /// **G-I4 LeaderCompleteness**, as defined in `invariants.md`.
 ///

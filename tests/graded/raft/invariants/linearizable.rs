@@ -1,7 +1,8 @@
 use dist_raft::{Kv, KvOp, KvRet, Update};
 use sim::history::History;
+use sim::internal::{Map, Set};
 use sim::linear::{self, Model};
-use sim::{Call, Checker, Map, Set, Step, Violation};
+use sim::{Call, Checker, Step, Violation};
 
 /// **G-I8 Linearizable**, as defined in `invariants.md`.
 ///

@@ -1,7 +1,8 @@
 use super::{acknowledged, changed, sent};
 use dist_raft::{Msg, View};
 use node::{Addr, Node};
-use sim::{Checker, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Step, Violation};
 
 /// **G-I6 MatchIndex**, as defined in `invariants.md`. The part of Monotonic that compares a match
 /// index with the acknowledgments that were sent. A match index may decrease.

@@ -1,7 +1,8 @@
 use super::{Held, changed};
 use dist_raft::{Command, Index, Msg, Payload, Raft, Ret, Term, View};
 use node::{Addr, Node};
-use sim::{Checker, Event, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, Step, Violation};
 use std::hash::{Hash, Hasher};
 
 const NAME: &str = "G-I5 StateMachineSafety";

@@ -1,7 +1,8 @@
 use super::{changed, sent};
 use dist_raft::{Msg, View};
 use node::{Addr, Node};
-use sim::{Checker, Event, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, Step, Violation};
 use std::collections::BTreeSet;
 
 /// **G-I11 UsableConfigs**, as defined in `invariants.md`. Compares the newest leader with each

@@ -30,7 +30,7 @@ use dist_raft::{
 };
 use node::{Addr, Node, OpId};
 #[allow(unused_imports)] // unless the learner has removed `Debug`
-use sim::scenario::WithoutDebug as _;
+use sim::internal::WithoutDebug as _;
 use sim::{Ask, Checker, Faults, Scenario, Script, Strike, Turn, ms};
 use std::time::Duration;
 

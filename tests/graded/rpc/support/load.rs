@@ -8,7 +8,7 @@ use node::driver::{
     self, DiskOp, Effect, Env, FileName, Files, Input, Moment, Output, TimerChange,
 };
 use node::{Addr, LocalTime, OpId, WallTime};
-use sim::key::mix;
+use sim::internal::mix;
 use sim::ms;
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -6,7 +6,7 @@ use node::{Addr, Node};
 use shards::bank::Bank;
 use shards::given::{Account, Config, GROUPS, Group, Id, Ideal, Machine, Op, Ret, ShardId, View};
 use shards::replica::{Replica, Timer, Wire};
-use sim::trace::Class;
+use sim::internal::trace::Class;
 use sim::{Label, Scenario, Show, ms};
 use std::fmt::Debug;
 use std::time::Duration;

@@ -11,9 +11,10 @@ pub use serializable::StrictlySerializable;
 use super::support::{ACCOUNTS, Server, group_of};
 use node::Addr;
 use shards::given::{Account, Amounts, Group, Id, OPENING, Op, Ret, SHARDS, ShardId, shard_of};
+use sim::internal::Map;
 use sim::judge::{Progress, Service};
 use sim::linear::Model;
-use sim::{Checker, Map, SimTime, Step, Violation, ms};
+use sim::{Checker, SimTime, Step, Violation, ms};
 
 /// In bytes.
 pub const LARGEST_STATE: usize = 4_000;

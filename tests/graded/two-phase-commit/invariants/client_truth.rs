@@ -1,7 +1,8 @@
 use super::Fates;
 use dist_commit::{Decision, Gid, Op, Outcome, Ret, View};
 use node::Node;
-use sim::{Checker, Event, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, Step, Violation};
 
 /// **F-I4 ClientTruth** (see `invariants.md`). Compares the clients' answers with each other and
 /// with the banks.

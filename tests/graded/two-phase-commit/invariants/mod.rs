@@ -23,7 +23,8 @@ pub use validity::Validity;
 
 use dist_commit::{Cast, Gid, Msg, ParticipantView, Reply, View, Vote};
 use node::{Addr, Node};
-use sim::{Event, Map, Set, Step};
+use sim::internal::{Map, Set};
+use sim::{Event, Step};
 
 /// Returns the view of the node that just took a step, or `None` if it isn't a bank or has no view.
 pub fn bank<'a>(step: &Step<'a, impl Node<View = View>>) -> Option<&'a ParticipantView> {

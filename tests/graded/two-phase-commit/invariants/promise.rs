@@ -1,7 +1,8 @@
 use super::{bank, sent};
 use dist_commit::{Account, BranchView, Cast, Gid, Msg, Reply, Request, Vote};
 use node::Addr;
-use sim::{Checker, Event, Map, Set, Step, Violation};
+use sim::internal::{Map, Set};
+use sim::{Checker, Event, Step, Violation};
 
 /// **F-I5 WAL rule, F-I6 HoldLocks** (see `invariants.md`). Between a yes vote and the decision,
 /// checks that the bank's view has the prepared branch, and that nothing else writes its accounts.

@@ -1,7 +1,8 @@
 use super::sent;
 use dist_commit::{Cast, Decision, Gid, Msg, Reply, Request, View};
 use node::Addr;
-use sim::{Checker, Event, Map, Set, Step, Violation};
+use sim::internal::{Map, Set};
+use sim::{Checker, Event, Step, Violation};
 
 /// **F-I9 SafeForget** (see `invariants.md`). Checks that a commit stays in the coordinator's view
 /// from the first commit message until the last acknowledgment.

@@ -1,8 +1,9 @@
 use super::bank;
 use dist_commit::{Account, Action, Cast, Gid, Job, Op, Ret, Row};
 use node::Addr;
+use sim::internal::{Map, Set};
 use sim::txn::{End, Level, Mop, Txn, check};
-use sim::{Call, Checker, Map, Set, Step, Violation};
+use sim::{Call, Checker, Step, Violation};
 
 /// **F-I8 Atomic visibility.** The committed transactions must appear to have run one at a time,
 /// each at some point between its request and its response.

@@ -1,7 +1,8 @@
 use super::{Fates, can_commit, sent};
 use dist_commit::{Cast, Gid, Msg, Request};
 use node::Addr;
-use sim::{Checker, Map, Set, Step, Violation};
+use sim::internal::{Map, Set};
+use sim::{Checker, Step, Violation};
 
 /// **F-I3 Validity** (see `invariants.md`). At a commit, compares the banks that were sent work
 /// with those that have voted for it or inquired.

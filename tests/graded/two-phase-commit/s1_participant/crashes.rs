@@ -3,8 +3,7 @@
 use super::configured;
 use crate::support::*;
 use dist_commit::{Action, CHECKPOINT_FILE, Cast, Decision, Job, LOG_FILE, Request, Vote};
-use sim::disk::Kept;
-use sim::{Script, Test};
+use sim::{Kept, Script, Test};
 
 /// Checks that an abort leaves the balances unchanged, and that a crash can't undo it once another
 /// transaction has committed on the same account.

@@ -7,8 +7,8 @@ use dist_commit::{
     Account, Accounts, Action, CHECKPOINT_FILE, Cast, Decision, Gid, LOG_FILE, Msg, Op, Refused,
     Reply, Request, Row, Statement, Vote,
 };
-use sim::disk::Kept;
-use sim::{Map, Script, Test, ms};
+use sim::internal::Map;
+use sim::{Kept, Script, Test, ms};
 
 const MAX_PREPARED: usize = 2;
 const REQUESTS_PER_RUN: usize = 30;

@@ -6,8 +6,7 @@ use dist_commit::{
     CommittedView, Coordinator, CoordinatorConfig, DECISION_FILE, Gid, Op, Outcome, Vote,
 };
 use node::driver::{self, Files, Output};
-use sim::disk::Kept;
-use sim::{Test, ms};
+use sim::{Kept, Test, ms};
 
 /// Checks that each restart gives the coordinator a higher epoch, even if it committed nothing in
 /// the previous one and the wall clock goes backward.

@@ -6,8 +6,7 @@ use dist_commit::{
     Cast, CastConfig, CoordinatorConfig, Decision, Gid, Msg, Op, Outcome, Past, Reply, Request,
     Vote,
 };
-use sim::disk::Kept;
-use sim::{Scenario, Script, Test, ms};
+use sim::{Kept, Scenario, Script, Test, ms};
 use std::collections::BTreeSet;
 
 /// Returns a scenario with bank A and a coordinator with these settings. No timer fires by itself.

@@ -6,8 +6,8 @@ use dist_commit::{
     Action, Cast, CastConfig, Decision, Gid, Job, Msg, Op, Refused, Reply, Request, Timer,
 };
 use node::OpId;
-use sim::disk::Kept;
-use sim::{Map, Script, Set, Test, ms};
+use sim::internal::{Map, Set};
+use sim::{Kept, Script, Test, ms};
 use std::time::Duration;
 
 const MAX_PREPARED: usize = 2;

@@ -4,7 +4,7 @@ use crate::engine::Engine;
 use crate::moves::{self, Action, Move, Verb};
 use crate::protocol::{Moment, Question, Run};
 use crate::session::AnySession;
-use sim::key::mix;
+use sim::internal::mix;
 use std::ops::Range;
 
 /// How long a game lasts by default, in seconds of the reader.

@@ -4,7 +4,7 @@ use super::{AnySession, Session};
 use crate::moves::{Action, Verb};
 use crate::scene::{Fault, Request};
 use node::{Addr, Node};
-use sim::steered::{Flight, Whereabouts};
+use sim::internal::steered::{Flight, Whereabouts};
 
 /// In the order of a node's menu.
 const OF_NODES: [Verb; 9] = [

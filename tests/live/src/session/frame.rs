@@ -6,8 +6,8 @@ use crate::protocol::{
     Broken, CallSeen, Frame, Invariant, Message, NodeSeen, Offer, Run, TimerSeen,
 };
 use node::Node;
-use sim::steered::{Flight, Whereabouts};
-use sim::trace::{self, Band, Class, Lane, Trace};
+use sim::internal::steered::{Flight, Whereabouts};
+use sim::internal::trace::{self, Band, Class, Lane, Trace};
 use sim::{BandLabel, Call};
 
 /// How many calls a frame has.

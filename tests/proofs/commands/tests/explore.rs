@@ -40,7 +40,7 @@ fn by_hand() {
 
 #[test]
 fn saved_paths() {
-    sim::grade::grade("saved paths", |t| {
+    sim::grade("saved paths", |t| {
         let only = env::var("LAB_PATH").ok();
         println!("{} is played", only.as_deref().unwrap_or("all"));
         t.check(nasty::play(Trick::None, || ()), "the path holds");

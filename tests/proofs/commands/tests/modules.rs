@@ -49,7 +49,7 @@ fn own_and_hidden_tests_include_the_shared_code_by_its_path() {
     let test = |folder: &str| {
         format!(
             "#[path = \"{folder}/support.rs\"]\nmod support;\n#[path = \"{folder}/support/lists.rs\"]\nmod lists;\n#[test]\n\
-             fn twice_two() {{ sim::grade::grade(\"T-I1\", |t| t.check(toy::sum(&[support::numbers::TWO; 2]) == lists::ONE[0], \"4\")); }}\n"
+             fn twice_two() {{ sim::grade(\"T-I1\", |t| t.check(toy::sum(&[support::numbers::TWO; 2]) == lists::ONE[0], \"4\")); }}\n"
         )
     };
     copy.write("labs/toy/tests/mine.rs", &test("../../../tests/graded/toy"));

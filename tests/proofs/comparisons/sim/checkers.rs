@@ -2,9 +2,9 @@
 
 use crate::clock::{row, timed};
 use sim::history::{History, Instant, Operation, Told};
-use sim::key::Draw;
-use sim::linear::{self, Model, STEPS};
-use sim::txn::{self, End, Level, Mop, Txn};
+use sim::linear::{Model, STEPS, self};
+use sim::txn::{End, Level, Mop, Txn, self};
+use sim::Draw;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
 use todc_utils::{Action, History as Actions, Specification, WGLChecker};
 

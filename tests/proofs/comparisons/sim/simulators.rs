@@ -4,8 +4,7 @@ use crate::beats::{Beats, Config, Msg, NODES, Timer, config, with_beat};
 use crate::clock::{row, timed};
 use node::driver::{self, DiskOp, Effect, Env, FileName, Input, Moment, Output, TimerChange};
 use node::{Addr, LocalTime, WallTime};
-use sim::RunSpec;
-use sim::key::mix;
+use sim::internal::{RunSpec, mix};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -69,7 +68,7 @@ fn one_run(scene: &sim::Scenario<Beats>, seed: u64) -> u64 {
         seed,
         ..RunSpec::default()
     };
-    let outcome = sim::run(scene, (), &spec);
+    let outcome = sim::internal::run(scene, (), &spec);
     assert!(outcome.failure.is_none(), "{:?}", outcome.failure);
     outcome.delivered
 }

@@ -4,7 +4,7 @@ use crate::support::cluster::TRUST;
 use crate::support::{CACHE, DATABASE};
 use cache::{Cast, CastConfig, FrontendConfig, Key, Op, Ret, Version, View};
 use node::Addr;
-use sim::drift::longest;
+use sim::internal::drift::longest;
 use sim::{Call, Checker, SimTime, Step, Violation};
 
 /// Each answer agrees with all others, and with the database at the end.

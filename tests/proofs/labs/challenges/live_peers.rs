@@ -3,7 +3,8 @@
 use crate::support::roll_call::{SMALL, asked, long_crashes};
 use challenges::roll_call::Server;
 use node::Addr;
-use sim::{Checker, Event, Set, Step, Violation, grade};
+use sim::internal::Set;
+use sim::{Checker, Event, Step, Violation, grade};
 
 /// Holds the servers that are down.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]

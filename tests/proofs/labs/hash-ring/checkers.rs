@@ -4,7 +4,7 @@ use crate::everything::UNCHECKED;
 use crate::support::{TTL, passing, web};
 use hash_ring::*;
 use node::Addr;
-use sim::drift::shortest;
+use sim::internal::drift::shortest;
 use sim::{Checker, Event, SimTime, Step, Violation, ms};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,7 +4,8 @@
 use crate::support::{OneHolder, TTL};
 use dist_lock::{Cast, Name, Op, Ret, Token, Value, View};
 use node::{Addr, OpId};
-use sim::{Call, Checker, Event, Map, SimTime, Step, Violation};
+use sim::internal::Map;
+use sim::{Call, Checker, Event, SimTime, Step, Violation};
 
 /// The title of a scenario that meets the book's conditions for one holder at a time.
 pub const ONE_HOLDER: &str = "servers that remember or wait, and clients that act at once";

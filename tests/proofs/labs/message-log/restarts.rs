@@ -8,9 +8,8 @@ use dist_message_log::{
 };
 use node::driver::{self, Effect, Files, Input, Moment, Output};
 use node::{Addr, LocalTime, OpId, WallTime};
-use sim::disk::Kept;
 use sim::explore::{Budget, Scope};
-use sim::{Scenario, Script, grade, ms};
+use sim::{Kept, Scenario, Script, grade, ms};
 
 const ALL: [Addr; 3] = [S1, S2, S3];
 

@@ -7,8 +7,9 @@ use node::Addr;
 use serde::{Deserialize, Serialize};
 use shards::bank::{Bank, Msg};
 use shards::given::{Account, Group, Id, Ideal, Input, Machine, Out, Ret, ShardId};
-use sim::trace::{Kind, Trace};
-use sim::{RunSpec, Script, ms};
+use sim::internal::RunSpec;
+use sim::internal::trace::{Kind, Trace};
+use sim::{Script, ms};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A bank whose audits show account 5 with 1,000 too much.
@@ -78,7 +79,7 @@ fn a_wrong_audit_names_the_impossible_balance_and_its_last_writes() {
 #[test]
 fn a_random_run_explains_a_wrong_audit_too() {
     let spec = RunSpec { trace: true, ..RunSpec::default() };
-    let outcome = sim::run(&TRANSFERS.scenario::<Ideal<Inflated>>(), promises(), &spec);
+    let outcome = sim::internal::run(&TRANSFERS.scenario::<Ideal<Inflated>>(), promises(), &spec);
     let message = outcome.failure.expect("an audit is wrong").violation.message;
     assert!(message.contains(" for account 5, and no order"), "{message}");
 }

@@ -195,8 +195,8 @@ fn a_replay_never_leads_into_the_spoilers() {
     for run in 0..15 {
         let mut scenario = STAGE_3.scenario(correct_version(run), run);
         scenario.detailed = true;
-        let spec = sim::RunSpec { seed: run, trace: true, ..Default::default() };
-        let trace = sim::run(&scenario, (), &spec).trace.unwrap().to_json();
+        let spec = sim::internal::RunSpec { seed: run, trace: true, ..Default::default() };
+        let trace = sim::internal::run(&scenario, (), &spec).trace.unwrap().to_json();
         assert!(trace.contains("board.rs"), "a detailed trace names lines of code");
         for word in ["spoilers", "mistake", "planted"] {
             assert!(!trace.contains(word), "run {run} shows `{word}`");

@@ -91,11 +91,11 @@ fn a_replay_repeats_the_catch_and_stays_out_of_the_spoilers() {
         let (run, history) = tally(suite, board, 1).unwrap().catches.remove(0);
         let mut scenario = scenarios(suite, board, run).pop().unwrap();
         // The second run would be different if the first one's notes were still there.
-        sim::run(&scenario, WrongResponse::default(), &Default::default());
+        sim::internal::run(&scenario, WrongResponse::default(), &Default::default());
 
         scenario.detailed = true;
-        let spec = sim::RunSpec { seed: run, trace: true, ..Default::default() };
-        let outcome = sim::run(&scenario, WrongResponse::default(), &spec);
+        let spec = sim::internal::RunSpec { seed: run, trace: true, ..Default::default() };
+        let outcome = sim::internal::run(&scenario, WrongResponse::default(), &spec);
         assert_eq!(plain_history(&outcome.calls), history, "board {board}");
         assert!(outcome.failure.is_some(), "board {board}");
 

@@ -18,7 +18,7 @@ use crate::support::*;
 use dist_commit::{Action, Gid, Op, Outcome, Ret, View};
 use machine::{Clock, HOSTS, Machine, replicated};
 use node::{Addr, OpId};
-use sim::trace::Trace;
+use sim::internal::trace::Trace;
 use sim::{Ask, Faults, Scenario, Script, grade, ms};
 use std::collections::BTreeSet;
 use std::path::PathBuf;

@@ -3,8 +3,9 @@
 use crate::replica::{Config, Design, Replica};
 use node::Addr;
 use sim::example::Highest;
+use sim::internal::Aim;
 use sim::judge::{Linearizable, Search};
-use sim::{After, Aim, Ask, Faults, Retries, Scenario, Strike, Turn, ms};
+use sim::{After, Ask, Faults, Retries, Scenario, Strike, Turn, ms};
 
 pub const JUDGE: Linearizable<Highest> = Linearizable(Highest);
 

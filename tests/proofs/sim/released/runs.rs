@@ -3,8 +3,8 @@
 use crate::cases::{JUDGE, scenario};
 use crate::replica::Replica;
 use crate::{assert_matches_fixture, read_fixture};
-use sim::key::{mix, parse_keys, print_keys};
-use sim::{FaultKey, RunSpec, Scenario, run};
+use sim::internal::{RunSpec, mix, parse_keys, print_keys, run};
+use sim::{FaultKey, Scenario};
 
 /// Covers all messages, timers, writes, answers and faults of a run, its failure, and the number of handlers in its probes.
 fn digest(scenario: &Scenario<Replica>, seed: u64, kept: Option<Vec<FaultKey>>) -> u64 {

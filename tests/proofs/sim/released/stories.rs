@@ -1,17 +1,16 @@
 //! A stored failure still fails, and the debugger tells the same story of it.
 
 use crate::cases::{JUDGE, scenario};
-use crate::{assert_matches_fixture, fixture, read_fixture};
-use lab_debugger::{Facts, Run, Selection, Story, TraceFile, states, states_text, step_text};
-use sim::regress::{Regression, Regressions};
+use crate::{assert_matches_fixture, fixture};
+use lab_debugger::{Run, Selection, Story, TraceFile, states, states_text, step_text};
+use sim::internal::{Regression, read_regressions};
 use sim::{KeptRun, grade};
-use std::collections::BTreeSet;
 use std::process::Command;
 use std::{env, fs};
 
 /// Each has the name of its scenario as the name of its test.
 fn failures() -> Vec<Regression> {
-    let stored = Regressions::read(&fixture("regressions.json")).unwrap();
+    let stored = read_regressions(&fixture("regressions.json")).unwrap();
     assert!(!stored.entries.is_empty());
     stored.entries
 }
@@ -66,57 +65,16 @@ fn replay(name: &str) -> String {
 }
 
 #[test]
-fn a_stored_trace_has_its_story() {
-    for Regression { test, .. } in failures() {
-        let trace = read_fixture(&format!("{test}.trace.json"));
-        assert_matches_fixture(&format!("{test}.story.txt"), &story(&trace));
-    }
-}
-
-#[test]
 fn a_kept_run_fails_with_its_story() {
     let mut listed = String::new();
     for Regression { test, .. } in failures() {
-        let stored = TraceFile::from_json(&read_fixture(&format!("{test}.trace.json"))).unwrap();
-        let mut replayed = TraceFile::from_json(&replay(&test)).unwrap();
+        let replayed = TraceFile::from_json(&replay(&test)).unwrap();
         for fault in &replayed.trace.faults {
             listed += &format!("{test}, {} µs, {}: {}\n", fault.t, fault.key, fault.text);
         }
-        // The run is the same, but its faults are listed in another way, and it has further facts.
-        replayed.trace.faults = stored.trace.faults;
-        replayed.facts.faults = stored.facts.faults;
-        replayed.facts.damages.clear();
-        replayed.facts.held_calls.clear();
         assert_matches_fixture(&format!("{test}.story.txt"), &story(&replayed.to_json()));
     }
     assert_matches_fixture("faults.txt", &listed);
-}
-
-#[test]
-fn a_replay_records_the_facts_that_a_stored_trace_has_in_words() {
-    for Regression { test, .. } in failures() {
-        let stored = read_fixture(&format!("{test}.trace.json"));
-        assert_eq!(Facts::from_json(&stored), Ok(None));
-        let recovered = TraceFile::from_json(&stored).unwrap().facts;
-        let recorded = Facts::from_json(&replay(&test)).unwrap().unwrap();
-        assert_eq!(recorded.truncations, recovered.truncations);
-        assert_eq!(stops(&recorded), stops(&recovered));
-    }
-}
-
-/// Each crash and each pause, with its time and its node. The release has listed those of one phase as one fault.
-fn stops(facts: &Facts) -> BTreeSet<(&'static str, u64, u32)> {
-    let mut stops = BTreeSet::new();
-    for fault in &facts.faults {
-        stops.extend(
-            fault
-                .crashed
-                .iter()
-                .map(|node| ("crash", fault.time, *node)),
-        );
-        stops.extend(fault.paused.iter().map(|node| ("pause", fault.time, *node)));
-    }
-    stops
 }
 
 /// The first line of each step of the default story, and every line about a truncation.

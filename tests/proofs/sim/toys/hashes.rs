@@ -1,7 +1,8 @@
 //! One number for many runs of two toys.
 
 use super::{beats, frail};
-use sim::{Faults, RunSpec, Scenario, ms, run};
+use sim::internal::{RunSpec, run};
+use sim::{Faults, Scenario, ms};
 
 fn hash<N: node::Node>(mut scenario: Scenario<N>) -> u64 {
     scenario.wire = true;

@@ -178,7 +178,7 @@ impl<N: Node> Script<N> {
         self.fail(format!(
             "the explorer found a failure but can't reproduce it, so either your code is not \
              deterministic or a clone shares state. {}. {CLONE_ADVICE}",
-            self.world.scenario().replay_advice
+            self.world.scenario().internal.replay_advice
         ))
     }
 

@@ -135,7 +135,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             stops: scenario.stops.clone(),
             wire: scenario.wire,
             max_effects: scenario.max_effects,
-            retired: scenario.retired,
+            retired: scenario.internal.retired,
             must_answer: scenario.must_answer && scope.at_end,
             success: scenario.success,
         };

@@ -2,9 +2,9 @@
 
 use crate::key::FaultKey;
 use crate::panics::Panic;
-use crate::protocol::Verdict;
 use crate::runs::Failure;
 use crate::shrink::Shrunk;
+use sim_trace::protocol::Verdict;
 
 /// The invariant under which a bug in the simulator ("the kit") is reported.
 const SELF_CHECK: &str = "the kit: self-check";

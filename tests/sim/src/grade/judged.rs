@@ -5,12 +5,12 @@ use crate::check::Checker;
 use crate::erased::Erased;
 use crate::explore::Scope;
 use crate::judge::{Costs, Plot, Search};
-use crate::protocol::{Cost, Verdict};
-use crate::runs::{RunOptions, run_shared_with};
+use crate::runs::{RunSpec, run_shared};
 use crate::scenario::Scenario;
 use crate::swarm::Effort;
 use crate::trace::Violation;
 use node::Node;
+use sim_trace::protocol::{Cost, Verdict};
 use std::sync::Arc;
 
 impl Test {
@@ -56,7 +56,7 @@ impl Test {
     ) -> Costs {
         assert!(!scenarios.is_empty(), "a judge needs at least one scenario");
         for scenario in &mut scenarios {
-            scenario.focused = true;
+            scenario.internal.focused = true;
         }
 
         let costs = self.run_swarm(&scenarios, effort, checker);
@@ -66,10 +66,10 @@ impl Test {
         if self.settings.seed.is_none()
             && let Some(scenario) = self.settings.with_details(&scenarios[0])
         {
-            let options = RunOptions::default().traced(true);
-            let sample = run_shared_with(&Arc::new(scenario), checker.clone(), &options);
-            if let Some(trace) = sample.outcome.trace {
-                self.samples.push((costs.clone(), trace, sample.facts));
+            let spec = RunSpec::default().traced(true);
+            let sample = run_shared(&Arc::new(scenario), checker.clone(), &spec);
+            if let Some(trace) = sample.trace {
+                self.samples.push((costs.clone(), trace));
             }
         }
         costs
@@ -102,7 +102,7 @@ impl Test {
     ) {
         let mut scenarios = scenarios.to_vec();
         for scenario in &mut scenarios {
-            scenario.search = Some(search);
+            scenario.internal.search = Some(search);
             scenario.wire &= search.settings.encodes;
         }
         self.judge_with(scenarios, &Erased::new(checker), Effort::Handlers(handlers));
@@ -134,10 +134,11 @@ impl Test {
     ) {
         let mut stories = Vec::new();
         for scenario in scenarios {
-            stories.extend(plots.iter().map(|plot| Scenario {
-                search: Some(Search::following(*plot, self.settings.parts + 1)),
-                ..scenario.clone()
-            }));
+            for plot in plots {
+                let mut story = scenario.clone();
+                story.internal.search = Some(Search::following(*plot, self.settings.parts + 1));
+                stories.push(story);
+            }
         }
         self.judge_with(stories, &Erased::new(checker), Effort::Handlers(handlers));
     }
@@ -208,8 +209,8 @@ impl Test {
         let sample = std::mem::take(&mut self.samples)
             .into_iter()
             .max_by_key(|(costs, ..)| usual_figures(costs).contains(&seen));
-        if let Some((_, mut trace, mut facts)) = sample {
-            facts.is_about_latency = name.ends_with(" ms");
+        if let Some((_, mut trace)) = sample {
+            trace.facts.is_about_latency = name.ends_with(" ms");
             trace.violation = Some(Violation {
                 t: trace.events.last().map_or(0, |event| event.t),
                 invariant: self.invariant.to_string(),
@@ -223,7 +224,7 @@ impl Test {
             trace.seed = None;
             self.settings.label_trace(&mut trace);
             let failed = true;
-            self.settings.save_trace(&trace, &facts, failed);
+            self.settings.save_trace(&trace, failed);
         }
     }
 }

@@ -81,7 +81,7 @@ impl Review {
         }
 
         let mut rates = configured_rates(faults);
-        match scenario.search {
+        match scenario.internal.search {
             // A story injects its own faults, regardless of these limits.
             Some(search) if search.story.is_some() => self.faults = Usable::Yes,
             Some(search) => {

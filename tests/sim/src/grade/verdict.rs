@@ -5,7 +5,7 @@ use super::Test;
 use super::failed::Failed;
 use crate::key::{FaultKey, KIT_VERSION};
 use crate::panics::{self, Panic};
-use crate::protocol::{Record, Verdict};
+use sim_trace::protocol::{Record, Verdict};
 
 /// The version of the [`Record`] format.
 const RECORD_VERSION: u32 = 1;

@@ -3,7 +3,7 @@
 use super::{AnyScene, InteractiveRun};
 use crate::explore::Choice;
 use crate::grade::Test;
-use crate::regress::{Regression, Regressions};
+use crate::regress::{self, Regression};
 use node::Node;
 
 /// Plays each of the lab's saved paths on the learner's code, or only the one that `LAB_PATH`
@@ -27,7 +27,7 @@ pub fn saved(test: &mut Test, lab: &str, scenes: &[impl AsRef<dyn AnyScene>]) {
         }
     }
 
-    let paths = Regressions::paths(lab);
+    let paths = regress::paths(lab);
     let is_selected = |entry: &&Regression| {
         selected
             .as_ref()
@@ -78,7 +78,6 @@ pub(super) fn play<N: Node>(
     test.add_external_run(
         playback.played.checks,
         &frame.trace,
-        &playback.facts,
         failure,
         replay.as_deref(),
     );

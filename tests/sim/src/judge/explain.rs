@@ -24,7 +24,7 @@ pub(crate) fn explain<N: Node>(
     trace: Option<&Trace>,
     found: &mut Shrunk,
 ) {
-    if !scenario.focused {
+    if !scenario.internal.focused {
         return;
     }
 

@@ -2,7 +2,7 @@
 
 use crate::erased::Erased;
 use crate::key::FaultKey;
-use crate::runs::{Finished, RunOptions};
+use crate::runs::{Outcome, RunSpec};
 use crate::scenario::{Scenario, Turn};
 use crate::world::search;
 use crate::world::story::{self, Plot};
@@ -14,7 +14,7 @@ use std::time::Duration;
 /// use that node.
 pub type Question<N> = fn(&Turn<'_, N>, Addr) -> Option<<N as Node>::Op>;
 
-type DirectedRun<N> = fn(Search<N>, &Arc<Scenario<N>>, Erased<N>, &RunOptions) -> Finished<N>;
+type DirectedRun<N> = fn(Search<N>, &Arc<Scenario<N>>, Erased<N>, &RunSpec) -> Outcome<N>;
 type CloneCheck<N> = fn(&Arc<Scenario<N>>, Erased<N>, u64) -> bool;
 
 /// Configures how [`Test::search`](crate::Test::search) looks for bugs in a node of any design.

@@ -248,7 +248,7 @@ impl<N: Node> Scenario<N> {
     /// members that have left a cluster. The explorer can't do that, so it panics on such a
     /// response.
     pub fn retiring(mut self, nodes: Retired<N>) -> Self {
-        self.retired = Some(nodes);
+        self.internal.retired = Some(nodes);
         self
     }
 }

@@ -10,7 +10,7 @@ use std::fmt::Debug;
 impl<N: Node + Debug> Scenario<N> {
     /// Lets `cargo lab replay` show the node's fields at each event.
     pub fn showing_fields(mut self) -> Self {
-        self.fields = Some(|node| format!("{node:?}"));
+        self.internal.fields = Some(|node| format!("{node:?}"));
         self
     }
 }

@@ -12,7 +12,7 @@ impl<N: Node> Scenario<N> {
         for place in &self.places {
             names.push((place.addr, place.name.as_str()));
         }
-        replace_addresses(&names, text, self.focused)
+        replace_addresses(&names, text, self.internal.focused)
     }
 }
 

@@ -10,8 +10,7 @@ use std::collections::BTreeMap;
 #[non_exhaustive]
 pub struct Recording<'a, N: Node> {
     /// The messages that aren't [dull](crate::Show::dull), by their IDs in the trace.
-    #[deprecated(note = "use `Recording::message`")]
-    pub messages: &'a BTreeMap<u64, N::Msg>,
+    pub(crate) messages: &'a BTreeMap<u64, N::Msg>,
     /// The clients' calls. A call's index is its ID in the trace.
     pub calls: &'a [Call<N::Op, N::Ret>],
     /// The broken invariant, if there is one.
@@ -26,7 +25,6 @@ pub struct Recording<'a, N: Node> {
 
 impl<'a, N: Node> Recording<'a, N> {
     /// Returns the message with this ID in the trace, unless it is [dull](crate::Show::dull).
-    #[expect(deprecated)]
     pub fn message(&self, id: u64) -> Option<&'a N::Msg> {
         self.messages.get(&id)
     }

@@ -8,7 +8,7 @@ use crate::assumption::{self, CLONE_ADVICE};
 use crate::check::{Checker, Violation};
 use crate::erased::Erased;
 use crate::key::FaultKey;
-use crate::runs::{Failure, Finished, Outcome, RunOptions, RunSpec, run_shared_with};
+use crate::runs::{Failure, Outcome, RunSpec, run_shared};
 use crate::shrink::Shrunk;
 use crate::time::SimTime;
 use crate::trace::{self, Narrator, Trace};
@@ -28,7 +28,7 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
         replayed: Option<&Failure>,
     ) -> Option<Violation> {
         let scenario = self.scenario(found.seed);
-        let mut advice = scenario.replay_advice.to_string();
+        let mut advice = scenario.internal.replay_advice.to_string();
         let repeat = || self.hash_of(found.seed, Some(found.kept.clone()));
         let first = repeat();
         let mut earlier = self.first_runs.iter().take(REPEATS);
@@ -41,7 +41,7 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
         } else if let Some(violation) = self.dependent_clones(found.seed) {
             return Some(violation);
         } else if replayed.is_none_or(|failure| failure.violation.invariant != *invariant) {
-            if scenario.search.is_some() {
+            if scenario.internal.search.is_some() {
                 advice += &format!(". {CLONE_ADVICE}");
             }
             "a run failed, but it doesn't fail again with the same seed and faults."
@@ -58,14 +58,14 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
             trace: false,
             hash: true,
         };
-        self.run_uncounted(&spec).outcome.hash
+        self.run_uncounted(&spec).hash
     }
 
     /// Returns a violation if a clone behaves differently from its original. Only a search makes
     /// clones, so other scenarios aren't checked.
     pub(super) fn dependent_clones(&self, seed: u64) -> Option<Violation> {
         let scenario = self.scenario(seed);
-        let clones_differ = scenario.search?.clones_differ?;
+        let clones_differ = scenario.internal.search?.clones_differ?;
         clones_differ(&scenario, Erased::new_or_clone(self.checker.clone()), seed)
             .then(assumption::dependent_clones)
     }
@@ -91,25 +91,25 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
     /// Reports that two runs of `spec` differed. This reruns it with tracing to find out where they
     /// diverge.
     pub(super) fn report_difference(&mut self, spec: &RunSpec, first: &Outcome<N>) {
-        let options = RunOptions::from(spec.clone()).traced(true);
+        let traced = spec.clone().traced(true);
         let mut scenario = self.scenario(spec.seed);
-        if scenario.draw.is_some() {
-            Arc::make_mut(&mut scenario).focused = false;
+        if scenario.internal.draw.is_some() {
+            Arc::make_mut(&mut scenario).internal.focused = false;
         }
         let run = || {
-            let Finished { outcome, facts, .. } =
-                run_shared_with(&scenario, self.checker.clone(), &options);
-            (outcome.trace.expect("a trace was wanted"), facts)
+            let outcome = run_shared(&scenario, self.checker.clone(), &traced);
+            outcome.trace.expect("a trace was wanted")
         };
 
         // Even nondeterministic code can produce the same run twice, so try several times.
-        let (trace, facts) = run();
+        let trace = run();
         let other = (0..TWICE)
-            .map(|_| run().0)
+            .map(|_| run())
             .find(|other| other.events != trace.events);
 
         let (evidence, node, at) = describe_divergence(&trace, other);
-        let violation = assumption::not_deterministic(&evidence, scenario.replay_advice).at([node]);
+        let violation =
+            assumption::not_deterministic(&evidence, scenario.internal.replay_advice).at([node]);
         self.swarm.hits += 1;
         self.swarm.found = Some(Shrunk {
             seed: spec.seed,
@@ -126,7 +126,6 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
             handlers: 0,
         });
         self.swarm.trace = Some(trace);
-        self.facts = facts;
     }
 }
 

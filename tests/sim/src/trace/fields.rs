@@ -6,7 +6,7 @@
 
 use super::format::{Change, Detail, Splice};
 use super::parts::{Parts, entry, parts};
-use crate::internal::text::{ceil_char_boundary, floor_char_boundary};
+use sim_trace::boundaries::{ceil_char_boundary, floor_char_boundary};
 use std::collections::BTreeMap;
 
 /// A nested value up to this long is shown as a whole, rather than compared part by part.

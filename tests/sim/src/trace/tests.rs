@@ -168,30 +168,3 @@ fn formats_times_and_view_values() {
         "A · token 33 · until 1250.198 ms on its clock · valid until –"
     );
 }
-
-#[test]
-#[expect(deprecated)]
-fn plain_text_lists_faults_events_and_the_violation() {
-    let mut trace = sample();
-    trace.kept = ["late:1>0#7", "cut:0.Expire#2", "cut:1>0#7+"]
-        .map(str::to_owned)
-        .to_vec();
-
-    let output = text(&trace);
-    let events = sample().events.len();
-    assert!(output.lines().count() > events + 1, "{output}");
-    assert!(output.contains("holder = A"), "{output}");
-    for line in [
-        "nodes: server (n0), client A (n1)",
-        "left out: messages that changed nothing, such as heartbeats (2)",
-        "late:1>0#7  message 7 from client A to server is late",
-        "cut:0.Expire#2  a crash while server handles Expire 2",
-        "cut:1>0#7+  a crash while server handles the copy of message 7 from client A to server",
-    ] {
-        assert!(output.contains(line), "{output}");
-    }
-    assert!(
-        output.contains("3000.000 ms  BROKEN: D-I1 ServiceMutex: "),
-        "{output}"
-    );
-}

@@ -7,7 +7,7 @@ use crate::panics::Panic;
 use crate::runs::Failure;
 use crate::scenario::{Recording, Scenario};
 use crate::success::Tally;
-use crate::trace::{Facts, Trace};
+use crate::trace::Trace;
 use crate::world::World;
 use crate::world::host::{Host, Waiting};
 use crate::world::injector::FaultInjector;
@@ -165,36 +165,34 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         Tally::from_calls::<N>(self.core.scenario.success, &self.core.net.calls)
     }
 
-    /// Finishes the trace and its facts, if the run was recorded. `kept` are the keys to list in
-    /// it.
+    /// Finishes the trace, if the run was recorded. `kept` are the keys to list in it.
     pub(crate) fn take_trace(
         &mut self,
         failure: Option<&Failure>,
         kept: Vec<String>,
-    ) -> Option<(Trace, Facts)> {
+    ) -> Option<Trace> {
         let net = &mut self.core.net;
         let recorder = net.recorder.take().or(net.full_recorder.take())?;
         let scenario = &self.core.scenario;
         let violation = failure.map(|failure| (failure.at.as_micros(), &failure.violation));
-        let keeps_all_events = scenario.detailed || scenario.draw.is_some();
+        let keeps_all_events = scenario.internal.detailed || scenario.internal.draw.is_some();
         let (mut trace, facts) = recorder.lines.finish(violation, kept, keeps_all_events);
 
-        if let Some(draw) = scenario.draw {
+        if let Some(draw) = scenario.internal.draw {
             // `collect` would instantiate a sort for each lab.
             let mut messages = BTreeMap::new();
             for (id, message) in recorder.messages.unwrap_or_default() {
                 messages.insert(id, message);
             }
-            #[expect(deprecated)]
             let recording = Recording {
                 messages: &messages,
                 calls: &self.core.net.calls,
                 violation: failure.map(|failure| &failure.violation),
-                focused: scenario.focused,
-                detailed: scenario.detailed,
+                focused: scenario.internal.focused,
+                detailed: scenario.internal.detailed,
             };
             draw(&recording, &mut trace);
         }
-        Some((trace, facts))
+        Some(Trace { facts, ..trace })
     }
 }

@@ -50,10 +50,15 @@ impl<N: Node> Recorder<N> {
         };
         Recorder {
             show: scenario.show,
-            fields: scenario.fields,
-            lines: Lines::new(head, clients, scenario.detailed, scenario.takeover.clone()),
+            fields: scenario.internal.fields,
+            lines: Lines::new(
+                head,
+                clients,
+                scenario.internal.detailed,
+                scenario.internal.takeover.clone(),
+            ),
             max_events: usize::MAX,
-            messages: scenario.draw.map(|_| Vec::new()),
+            messages: scenario.internal.draw.map(|_| Vec::new()),
         }
     }
 

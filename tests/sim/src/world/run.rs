@@ -4,7 +4,7 @@
 use crate::check::Checker;
 use crate::digest::Digest;
 use crate::key::FaultKey;
-use crate::runs::{Finished, Outcome, RunOptions};
+use crate::runs::{Outcome, RunSpec};
 use crate::scenario::Scenario;
 use crate::time::micros;
 use crate::world::World;
@@ -14,24 +14,15 @@ use std::sync::Arc;
 
 impl<N: Node, C: Checker<N>> World<N, C> {
     /// Runs `scenario` to its end, or to the first broken invariant.
-    pub(crate) fn run(
-        scenario: &Arc<Scenario<N>>,
-        checker: C,
-        options: &RunOptions,
-    ) -> Finished<N> {
-        let mut world = World::for_random_run(scenario, checker, options);
+    pub(crate) fn run(scenario: &Arc<Scenario<N>>, checker: C, spec: &RunSpec) -> Outcome<N> {
+        let mut world = World::for_random_run(scenario, checker, spec);
         world.begin();
         world.run_to_end();
-        world.into_finished(options)
+        world.into_outcome(spec)
     }
 
     /// Creates the world for a random run. Its nodes haven't booted yet.
-    pub(super) fn for_random_run(
-        scenario: &Arc<Scenario<N>>,
-        checker: C,
-        options: &RunOptions,
-    ) -> Self {
-        let spec = options.spec();
+    pub(super) fn for_random_run(scenario: &Arc<Scenario<N>>, checker: C, spec: &RunSpec) -> Self {
         let injector = FaultInjector::new(spec.seed, spec.kept.clone());
         let mut world = World::new(scenario.clone(), checker, Some(spec.seed), injector);
         if spec.trace {
@@ -67,23 +58,29 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    pub(super) fn into_finished(mut self, options: &RunOptions) -> Finished<N> {
-        let spec = options.spec();
+    pub(super) fn into_outcome(mut self, spec: &RunSpec) -> Outcome<N> {
         let failure = self.take_failure();
         let itemized = self.core.net.injector.itemized();
         let faults = std::mem::take(&mut self.core.net.injector.injected);
 
-        let lists_keys = spec.trace && (spec.kept.is_some() || self.core.scenario.detailed);
+        let lists_keys =
+            spec.trace && (spec.kept.is_some() || self.core.scenario.internal.detailed);
         let kept = if lists_keys {
             let keys = itemized.as_ref().unwrap_or(&faults);
             keys.iter().map(FaultKey::to_string).collect()
         } else {
             Vec::new()
         };
-        let (trace, facts) = self.take_trace(failure.as_ref(), kept).unzip();
+        let mut trace = self.take_trace(failure.as_ref(), kept);
+        if let Some(trace) = &mut trace
+            && itemized.is_some()
+            && let Some(keys) = &spec.kept
+        {
+            trace.facts.phase_keys = Some(keys.iter().map(FaultKey::to_string).collect());
+        }
 
         let net = self.core.net;
-        let outcome = Outcome {
+        Outcome {
             failure,
             faults,
             hash: net.digest.map_or(0, Digest::value),
@@ -93,18 +90,6 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             counts: net.counts,
             calls: net.calls,
             trace,
-        };
-
-        let mut facts = facts.unwrap_or_default();
-        if spec.trace
-            && itemized.is_some()
-            && let Some(keys) = &spec.kept
-        {
-            facts.phase_keys = Some(keys.iter().map(FaultKey::to_string).collect());
-        }
-        Finished {
-            outcome,
-            facts,
             itemized,
         }
     }

@@ -33,7 +33,7 @@ mod schedule;
 use crate::erased::Erased;
 use crate::judge::Search;
 use crate::key::{Draw, FaultKey, FaultKind, Tag};
-use crate::runs::{Finished, RunOptions};
+use crate::runs::{Outcome, RunSpec};
 use crate::scenario::Scenario;
 use crate::time::micros;
 use crate::world::World;
@@ -51,22 +51,22 @@ pub(crate) fn run<N: Node>(
     search: Search<N>,
     scenario: &Arc<Scenario<N>>,
     checker: Erased<N>,
-    options: &RunOptions,
-) -> Finished<N> {
-    let new_run = |options| SearchRun::new(search, scenario, checker.clone(), options);
-    if let Some(kept) = &options.spec().kept {
-        return new_run(options).replay(kept).into_finished(options);
+    spec: &RunSpec,
+) -> Outcome<N> {
+    let new_run = |spec| SearchRun::new(search, scenario, checker.clone(), spec);
+    if let Some(kept) = &spec.kept {
+        return new_run(spec).replay(kept).into_outcome(spec);
     }
 
     // Every probe would have to clone the recorder, so we search without one and get the trace from
     // a replay.
-    let untraced = options.clone().traced(false);
-    let found = new_run(&untraced).search().into_finished(&untraced);
-    if !options.spec().trace {
+    let untraced = spec.clone().traced(false);
+    let found = new_run(&untraced).search().into_outcome(&untraced);
+    if !spec.trace {
         return found;
     }
 
-    let replay = options.clone().keeping(found.outcome.faults);
+    let replay = spec.clone().keeping(found.faults);
     run(search, scenario, checker, &replay)
 }
 
@@ -105,9 +105,9 @@ impl<N: Node> SearchRun<N> {
         search: Search<N>,
         scenario: &Arc<Scenario<N>>,
         checker: Erased<N>,
-        options: &RunOptions,
+        spec: &RunSpec,
     ) -> Self {
-        let mut world = World::for_random_run(scenario, checker, options);
+        let mut world = World::for_random_run(scenario, checker, spec);
         world.core.net.outbox = Some(Vec::new());
         world.core.chaos.drifts_to_the_bound = true;
         world.core.chaos.has_late_timers = search.settings.late_timers;
@@ -115,7 +115,7 @@ impl<N: Node> SearchRun<N> {
         let addrs = world.addrs();
         SearchRun {
             search,
-            planner: Planner::new(search.settings, addrs, options.spec().seed),
+            planner: Planner::new(search.settings, addrs, spec.seed),
             sent: MessageLog::new(addrs.len()),
             partition: None,
             stopped: Vec::new(),

@@ -88,7 +88,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             stops: core.scenario.stops.clone(),
             wire: core.scenario.wire,
             max_effects: core.scenario.max_effects,
-            retired: core.scenario.retired,
+            retired: core.scenario.internal.retired,
             must_answer: core.scenario.must_answer,
             success: core.scenario.success,
             checker: self.checker.clone(),

@@ -9,7 +9,7 @@ use crate::call::Call;
 use crate::erased::Erased;
 use crate::judge::Search;
 use crate::key::{Draw, FaultKey, FaultKind};
-use crate::runs::{Finished, RunOptions};
+use crate::runs::{Outcome, RunSpec};
 use crate::scenario::{Ask, Scenario, Turn};
 use crate::time::micros;
 use crate::world::World;
@@ -58,11 +58,11 @@ pub(crate) fn run<N: Node>(
     search: Search<N>,
     scenario: &Arc<Scenario<N>>,
     checker: Erased<N>,
-    options: &RunOptions,
-) -> Finished<N> {
+    spec: &RunSpec,
+) -> Outcome<N> {
     let (key, plot) = search.story.expect("only a story runs here");
     let mut story = Story {
-        world: World::for_random_run(scenario, checker, options),
+        world: World::for_random_run(scenario, checker, spec),
         key,
         draws: 0,
         fault_count: 0,
@@ -72,7 +72,7 @@ pub(crate) fn run<N: Node>(
     if story.world.core.net.injector.allows(key) {
         story.play(plot);
     }
-    story.world.into_finished(options)
+    story.world.into_outcome(spec)
 }
 
 impl<N: Node> Story<N> {
@@ -246,11 +246,9 @@ mod tests {
             story.start(&[SERVER]);
             story.ask(0, SERVER, &|_| 0);
         }
-        let scenario = Scenario {
-            search: Some(Search::following(forgets_late, 1)),
-            detailed: true,
-            ..scenario()
-        };
+        let mut scenario = scenario();
+        scenario.internal.search = Some(Search::following(forgets_late, 1));
+        scenario.internal.detailed = true;
         let spec = RunSpec {
             trace: true,
             ..RunSpec::default()

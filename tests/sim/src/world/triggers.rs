@@ -91,7 +91,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let net = &mut self.core.net;
         let call = &net.calls[number];
         let Some(answer) = call.answer() else { return };
-        let retired = scenario.retired.map(|nodes| nodes(&call.op, answer));
+        let retired = scenario
+            .internal
+            .retired
+            .map(|nodes| nodes(&call.op, answer));
         let is_success = scenario.success.is_none_or(|is_success| is_success(answer));
         let client = call.client.filter(|_| is_success);
         net.successes += u64::from(is_success);

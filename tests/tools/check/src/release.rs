@@ -45,8 +45,7 @@ pub fn check(workbook: &Workbook, write: bool) -> Result<bool, Error> {
         checksums::write(workbook)?;
     }
 
-    if !checksums::has_list(&workbook.root)
-        && workbook.root.join(checksums::LAST_RELEASE).is_file()
+    if !checksums::has_list(&workbook.root) && workbook.root.join(checksums::LAST_RELEASE).is_file()
     {
         report(
             true,

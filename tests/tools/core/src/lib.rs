@@ -44,14 +44,14 @@ pub mod hunt;
 pub mod limits;
 pub mod names;
 pub mod program;
-#[path = "../../../sim/src/protocol.rs"]
-pub mod protocol;
 pub mod report;
 pub mod run;
 pub mod short;
 pub mod source;
 pub mod text;
 pub mod workbook;
+
+pub use sim_trace::protocol;
 
 #[cfg(test)]
 mod layer_tests;

@@ -93,7 +93,9 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
         .contains_key(&lab.name);
     if options.stages.is_none()
         && !is_assigned
-        && let Some(counted) = earlier.as_ref().and_then(|earlier| earlier.counted_stages(out))
+        && let Some(counted) = earlier
+            .as_ref()
+            .and_then(|earlier| earlier.counted_stages(out))
     {
         stages = counted.validate(lab)?;
     }

@@ -4,108 +4,148 @@
 //! path. We don't know the field's type, so the methods here guess its meaning from the text.
 
 use crate::format::Change;
-use crate::parts::{entry, parts};
 use crate::words::{
     has_local_time, is_address, is_variant_name, outer_variant, parse_pair, values_of,
 };
+use sim_trace::parts::{entry, parts};
 
-impl Change {
+pub(crate) trait ChangeExt {
     /// Iterates over the old and the new value. An insertion or a removal only has one of them.
-    pub(crate) fn values(&self) -> impl Iterator<Item = &str> {
+    fn values(&self) -> impl Iterator<Item = &str>;
+
+    /// Returns the old and the new value, with an empty string in place of a missing one.
+    fn old_and_new(&self) -> [&str; 2];
+
+    /// Iterates over the values and the path.
+    fn texts(&self) -> impl Iterator<Item = &str>;
+
+    /// Returns the path without its keys: `trips.phase` for `trips[7].phase`.
+    fn field(&self) -> String;
+
+    fn keys(&self) -> impl Iterator<Item = &str>;
+
+    /// Returns true if this changes the field at `path`, part of it, or a value that contains it.
+    fn touches(&self, path: &str) -> bool;
+
+    /// Returns true for the placeholder that ends a list of changes that the simulator cut short.
+    fn is_ellipsis(&self) -> bool;
+
+    /// Returns true if this involves an `OpId`, which nodes store to track waiting clients.
+    fn is_about_calls(&self) -> bool;
+
+    /// Returns true if either value contains a timestamp from the node's clock.
+    fn is_about_time(&self) -> bool;
+
+    /// Returns true if this involves a waiting client or a timestamp, which we don't count as
+    /// progress.
+    fn is_bookkeeping(&self) -> bool;
+
+    /// Returns true for a change like `leader: Some(n2) → None`.
+    fn forgets_node(&self) -> bool;
+
+    /// Returns true if an enum other than `Option` changes its variant, as in `Held → Booked`.
+    fn switches_variant(&self) -> bool;
+
+    /// Returns true if a variant changes outside any collection, which we take to be the node's
+    /// role.
+    fn switches_role(&self) -> bool;
+
+    /// If the value is a number that got smaller, returns by how much.
+    fn decrease(&self) -> Option<u64>;
+
+    /// Returns true if both values start with a [pair](parse_pair) and the new one is lower, as in
+    /// `Some(Ballot(3, n1)) → Some(Ballot(2, n2))`.
+    fn lowers_pair(&self) -> bool;
+
+    /// Returns true if a number or a pair decreases, or if the value is emptied or removed.
+    fn goes_back(&self) -> bool;
+
+    /// Returns the items that were removed from or added to a collection. For any other type,
+    /// returns the old and the new value.
+    fn differing_items(&self) -> Vec<&str>;
+
+    /// Splits this into one change for each field or map entry that differs. The simulator records
+    /// a short value as a whole, so `votes: {1: No} → {1: Yes}` becomes `votes[1]: No → Yes` here.
+    fn split(&self) -> Vec<Change>;
+}
+
+impl ChangeExt for Change {
+    fn values(&self) -> impl Iterator<Item = &str> {
         self.was.iter().chain(&self.now).map(String::as_str)
     }
 
-    /// Returns the old and the new value, with an empty string in place of a missing one.
-    pub(crate) fn old_and_new(&self) -> [&str; 2] {
+    fn old_and_new(&self) -> [&str; 2] {
         [&self.was, &self.now].map(|value| value.as_deref().unwrap_or_default())
     }
 
-    /// Iterates over the values and the path.
-    pub(crate) fn texts(&self) -> impl Iterator<Item = &str> {
+    fn texts(&self) -> impl Iterator<Item = &str> {
         self.values().chain([self.path.as_str()])
     }
 
-    /// Returns the path without its keys: `trips.phase` for `trips[7].phase`.
-    pub(crate) fn field(&self) -> String {
+    fn field(&self) -> String {
         // Every other piece is inside brackets.
         self.path.split(['[', ']']).step_by(2).collect()
     }
 
-    pub(crate) fn keys(&self) -> impl Iterator<Item = &str> {
+    fn keys(&self) -> impl Iterator<Item = &str> {
         keys_of(&self.path)
     }
 
-    /// Returns true if this changes the field at `path`, part of it, or a value that contains it.
-    pub(crate) fn touches(&self, path: &str) -> bool {
+    fn touches(&self, path: &str) -> bool {
         let changed = without_range(&self.path);
         let other = without_range(path);
         is_within(changed, other) || is_within(other, changed)
     }
 
-    /// Returns true for the placeholder that ends a list of changes that the simulator cut short.
-    pub(crate) fn is_ellipsis(&self) -> bool {
+    fn is_ellipsis(&self) -> bool {
         self.path == "…"
     }
 
-    /// Returns true if this involves an `OpId`, which nodes store to track waiting clients.
-    pub(crate) fn is_about_calls(&self) -> bool {
+    fn is_about_calls(&self) -> bool {
         self.texts().any(|text| text.contains("call#"))
     }
 
-    /// Returns true if either value contains a timestamp from the node's clock.
-    pub(crate) fn is_about_time(&self) -> bool {
+    fn is_about_time(&self) -> bool {
         self.values().any(has_local_time)
     }
 
-    /// Returns true if this involves a waiting client or a timestamp, which we don't count as
-    /// progress.
-    pub(crate) fn is_bookkeeping(&self) -> bool {
+    fn is_bookkeeping(&self) -> bool {
         self.is_about_calls() || self.is_about_time()
     }
 
-    /// Returns true for a change like `leader: Some(n2) → None`.
-    pub(crate) fn forgets_node(&self) -> bool {
+    fn forgets_node(&self) -> bool {
         let [old, new] = self.old_and_new();
         new == "None" && values_of(old).any(is_address)
     }
 
-    /// Returns true if an enum other than `Option` changes its variant, as in `Held → Booked`.
-    pub(crate) fn switches_variant(&self) -> bool {
+    fn switches_variant(&self) -> bool {
         let [old, new] = self.old_and_new().map(outer_variant);
         is_variant_name(old) && is_variant_name(new) && old != new
     }
 
-    /// Returns true if a variant changes outside any collection, which we take to be the node's
-    /// role.
-    pub(crate) fn switches_role(&self) -> bool {
+    fn switches_role(&self) -> bool {
         self.switches_variant() && !self.path.contains('[')
     }
 
-    /// If the value is a number that got smaller, returns by how much.
-    pub(crate) fn decrease(&self) -> Option<u64> {
+    fn decrease(&self) -> Option<u64> {
         let [old, new] = self.old_and_new().map(|value| value.parse::<u64>().ok());
         old?.checked_sub(new?).filter(|&amount| amount > 0)
     }
 
-    /// Returns true if both values start with a [pair](parse_pair) and the new one is lower, as in
-    /// `Some(Ballot(3, n1)) → Some(Ballot(2, n2))`.
-    pub(crate) fn lowers_pair(&self) -> bool {
+    fn lowers_pair(&self) -> bool {
         let pairs = self.old_and_new().map(|value| {
             std::iter::successors(Some(value), |outer| values_of(outer).next()).find_map(parse_pair)
         });
         matches!(pairs, [Some(old), Some(new)] if new < old)
     }
 
-    /// Returns true if a number or a pair decreases, or if the value is emptied or removed.
-    pub(crate) fn goes_back(&self) -> bool {
+    fn goes_back(&self) -> bool {
         self.decrease().is_some()
             || self.lowers_pair()
             || self.now.as_deref().is_none_or(is_empty_value)
     }
 
-    /// Returns the items that were removed from or added to a collection. For any other type,
-    /// returns the old and the new value.
-    pub(crate) fn differing_items(&self) -> Vec<&str> {
+    fn differing_items(&self) -> Vec<&str> {
         match self.old_and_new().map(parts) {
             [Some(old), Some(new)] if old.name.is_empty() && old.open == new.open => {
                 let removed = old.items.iter().filter(|item| !new.items.contains(item));
@@ -116,46 +156,44 @@ impl Change {
         }
     }
 
-    /// Splits this into one change for each field or map entry that differs. The simulator records
-    /// a short value as a whole, so `votes: {1: No} → {1: Yes}` becomes `votes[1]: No → Yes` here.
-    pub(crate) fn split(&self) -> Vec<Change> {
-        self.try_split().unwrap_or_else(|| vec![self.clone()])
+    fn split(&self) -> Vec<Change> {
+        try_split(self).unwrap_or_else(|| vec![self.clone()])
+    }
+}
+
+/// Returns `None` if the change should stay in one piece.
+fn try_split(change: &Change) -> Option<Vec<Change>> {
+    let old = parts(change.was.as_ref()?)?;
+    let new = parts(change.now.as_ref()?)?;
+
+    // A pair such as a ballot stays in one piece, unless it's a whole node or a peer's entry.
+    let describes_node = change.path.is_empty() || change.keys().any(is_address);
+    let is_pair = !describes_node && change.values().all(|value| parse_pair(value).is_some());
+    if is_pair || old.name != new.name || old.open != b'{' || new.items.is_empty() {
+        return None;
     }
 
-    /// Returns `None` if the change should stay in one piece.
-    fn try_split(&self) -> Option<Vec<Change>> {
-        let old = parts(self.was.as_ref()?)?;
-        let new = parts(self.now.as_ref()?)?;
+    let old_entries = entries(&old.items)?;
+    let new_entries = entries(&new.items)?;
+    let lookup = |entries: &[(&str, &str)], key: &str| {
+        let (_, value) = entries.iter().find(|(other, _)| *other == key)?;
+        Some(value.to_string())
+    };
+    let removed = old_entries
+        .iter()
+        .filter(|(key, _)| lookup(&new_entries, key).is_none());
 
-        // A pair such as a ballot stays in one piece, unless it's a whole node or a peer's entry.
-        let describes_node = self.path.is_empty() || self.keys().any(is_address);
-        let is_pair = !describes_node && self.values().all(|value| parse_pair(value).is_some());
-        if is_pair || old.name != new.name || old.open != b'{' || new.items.is_empty() {
-            return None;
-        }
-
-        let old_entries = entries(&old.items)?;
-        let new_entries = entries(&new.items)?;
-        let lookup = |entries: &[(&str, &str)], key: &str| {
-            let (_, value) = entries.iter().find(|(other, _)| *other == key)?;
-            Some(value.to_string())
-        };
-        let removed = old_entries
-            .iter()
-            .filter(|(key, _)| lookup(&new_entries, key).is_none());
-
-        let changes = new_entries
-            .iter()
-            .chain(removed)
-            .map(|(key, _)| Change {
-                path: child_path(&self.path, old.name, key),
-                was: lookup(&old_entries, key),
-                now: lookup(&new_entries, key),
-            })
-            .filter(|change| change.was != change.now)
-            .flat_map(|change| change.split());
-        Some(changes.collect())
-    }
+    let changes = new_entries
+        .iter()
+        .chain(removed)
+        .map(|(key, _)| Change {
+            path: child_path(&change.path, old.name, key),
+            was: lookup(&old_entries, key),
+            now: lookup(&new_entries, key),
+        })
+        .filter(|part| part.was != part.now)
+        .flat_map(|part| part.split());
+    Some(changes.collect())
 }
 
 /// Iterates over the keys in a path, skipping ranges: `7` for `trips[7].legs[2..]`.

@@ -16,6 +16,7 @@ mod writes;
 
 pub(crate) use terminal::{MARGIN, MAX_COLUMNS, TimerLines};
 
+use crate::change::ChangeExt;
 use crate::format::{Change, Event, Kind};
 use crate::run::Run;
 use crate::subject::Subject;
@@ -176,7 +177,7 @@ impl<'r> Describer<'r> {
             ));
         }
 
-        for call in &run.file().facts.held_calls {
+        for call in &run.file().trace.facts.held_calls {
             // A call without a label is internal to the test.
             if !call.label.is_empty() && run.pause_of(call) == Some(step) {
                 let label = self.abridge(&call.label);

@@ -4,7 +4,7 @@
 //!
 //! | phase | files |
 //! |---|---|
-//! | read a [`TraceFile`] | `trace_file.rs`, `legacy.rs`, `event.rs`, `change.rs`, `outline.rs` |
+//! | read a [`TraceFile`] | `trace_file.rs`, `change.rs`, `outline.rs` |
 //! | group its events into the steps of a [`Run`] | `run.rs` |
 //! | work out what the failure is about, such as trip 2082 | `subject.rs`, `focus.rs` |
 //! | describe a step, or a node's state | `describe.rs`, `state.rs`, `prior_state.rs`, `task.rs` |
@@ -17,8 +17,8 @@
 //! the crate, a `step` is an index that counts from 0. A step's `number` counts from 1, and is what
 //! a reader sees.
 //!
-//! A learner's first test result has to wait for this crate to compile. It therefore doesn't depend
-//! on the simulator, and includes seven of the simulator's files instead.
+//! A learner's first test result has to wait for this crate and for the simulator. We only depend on
+//! `sim-trace`, so that the two compile at the same time.
 //!
 //! # The wording that we depend on
 //!
@@ -62,32 +62,13 @@
 //! **Source paths:** if a trace has no [`outline`], then `given`, `given.rs`, `tests/graded` and
 //! `solutions/LAB` mark provided code (`run/authors.rs`). A location is shown from `src/` on
 //! (`words.rs`).
-//!
-//! **Old trace files** have no facts, so `legacy.rs` parses their faults and truncations.
-
-#[path = "../../../sim/src/internal/text.rs"]
-mod boundaries;
-#[path = "../../../sim/src/trace/duration.rs"]
-mod duration;
-#[path = "../../../sim/src/trace/facts.rs"]
-pub mod facts;
-#[path = "../../../sim/src/trace/file.rs"]
-mod file;
-#[path = "../../../sim/src/trace/format.rs"]
-pub mod format;
-#[path = "../../../sim/src/trace/links.rs"]
-mod links;
-#[path = "../../../sim/src/trace/parts.rs"]
-mod parts;
 
 mod change;
 mod chart;
 mod choose;
 mod describe;
 mod diagram;
-mod event;
 mod focus;
-mod legacy;
 mod look;
 mod opening;
 pub mod outline;
@@ -101,17 +82,16 @@ mod task;
 mod tests;
 mod text;
 mod trace_file;
-mod what_if;
 mod words;
 
 pub use chart::{Chart, Series};
 pub use describe::{Description, Line};
 pub use diagram::{Arrow, Diagram, Stop};
-pub use facts::Facts;
-pub use file::TraceError;
-pub use format::Trace;
 pub use opening::{ListedFault, Opening, Pointer};
 pub use run::{Run, name_of};
+pub use sim_trace::TraceError;
+pub use sim_trace::facts::{self, Facts};
+pub use sim_trace::format::{self, Trace};
 pub use state::{Field, NodeState, Status, states};
 pub use story::{Parting, Row, Selection, Story, Verdict};
 pub use text::{states_text, step_text};

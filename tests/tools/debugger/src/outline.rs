@@ -1,6 +1,7 @@
 //! The functions that the learner wrote. `cargo lab` finds them in the lab's source files, and
 //! stores them next to the trace.
 
+use crate::change::ChangeExt;
 use crate::format::Change;
 use serde::{Deserialize, Serialize};
 

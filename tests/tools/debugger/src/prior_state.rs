@@ -5,12 +5,13 @@
 //! that shows the mistake. We only have `Debug` text to go on, so a field is matched with a value
 //! in the message by its name or by its type's name.
 
+use crate::change::ChangeExt;
 use crate::change::{child_path, entries, is_empty_value, is_within, keys_of};
 use crate::format::{Change, Kind};
-use crate::parts::parts;
 use crate::run::Run;
 use crate::state::fields_after;
 use crate::words::{address, has_local_time, has_phrase, is_address, outer_variant, parse_pair};
+use sim_trace::parts::parts;
 use std::iter::successors;
 
 /// A map with more text than this isn't worth showing as a whole.

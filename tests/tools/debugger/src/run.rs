@@ -162,6 +162,7 @@ impl Run {
     /// Returns the calls that reached a paused node and were never handled.
     pub(crate) fn unhandled_calls(&self) -> impl Iterator<Item = &HeldCall> {
         self.file
+            .trace
             .facts
             .held_calls
             .iter()
@@ -330,14 +331,14 @@ impl Run {
 
     /// Returns true if the step is a planned shutdown, which the trace records as a crash.
     pub(crate) fn is_retirement(&self, step: usize) -> bool {
-        let mut retirements = self.file.facts.retirements.iter();
+        let mut retirements = self.file.trace.facts.retirements.iter();
         retirements.any(|id| self.step_of_event(Kind::Crash, *id) == Some(step))
     }
 
     /// Returns the truncation that the event at index `write` performs, if any.
     pub(crate) fn truncation(&self, write: usize) -> Option<&Truncation> {
         let id = EventId::of(self.event(write), self.trace().events[..write].iter());
-        let truncations = &self.file.facts.truncations;
+        let truncations = &self.file.trace.facts.truncations;
         truncations.iter().find(|truncation| truncation.event == id)
     }
 

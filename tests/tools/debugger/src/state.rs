@@ -6,11 +6,11 @@
 
 use crate::describe::Describer;
 use crate::format::{Change, Event, Kind, Splice};
-use crate::parts::{entry, parts};
 use crate::run::Run;
 use crate::subject::Subject;
 use crate::words::format_time;
 use serde::Serialize;
+use sim_trace::parts::{entry, parts};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 

@@ -9,11 +9,12 @@ mod mention;
 
 pub(crate) use content::Content;
 
+use crate::change::ChangeExt;
 use crate::format::Change;
-use crate::parts::{entry, parts};
 use crate::run::Run;
 use crate::words::{address, has_phrase, values_of, without_phrase};
 use mention::{Mention, mentions};
+use sim_trace::parts::{entry, parts};
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 

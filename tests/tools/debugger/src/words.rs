@@ -11,7 +11,7 @@ pub(crate) use abridge::{abridge, change_text, decrease_note};
 pub(crate) use terse::{terse, without_newtype};
 
 use crate::format::Lane;
-use crate::parts::{end_of_string, entry, parts};
+use sim_trace::parts::{end_of_string, entry, parts};
 
 /// The end of a `node::LocalTime`'s `Debug` text.
 const LOCAL_TIME_SUFFIX: &str = "(own clock)";

@@ -33,7 +33,11 @@ pub struct Part {
 impl Part {
     /// Returns the part for the `sim` and `node` crates of the workbook at `root`.
     pub fn simulator(root: &Path) -> Part {
-        let all = [("node", "labs/node/src"), ("sim", "tests/sim/src")];
+        let all = [
+            ("node", "labs/node/src"),
+            ("sim", "tests/sim/src"),
+            ("sim-trace", "tests/sim/trace/src"),
+        ];
         let existing = all.iter().filter(|(_, path)| root.join(path).is_dir());
         Part {
             name: "kit".into(),

@@ -13,7 +13,7 @@ use std::process::Command;
 /// The files that determine how the updater is built and started.
 const UPDATER_SOURCES: [&str; 5] = [
     ".cargo/config.toml",
-    "tests/sim/src/protocol.rs",
+    "tests/sim/trace",
     "tests/tools/core",
     "tests/tools/lab",
     "tests/tools/update",

@@ -160,7 +160,7 @@ impl Build {
 
         let mut parts = vec![
             part("lab", "lab", &[]),
-            part("lab-core", "core", &["tests/sim/src/protocol.rs"]),
+            part("lab-core", "core", &["tests/sim/trace/src"]),
             part(&self.package(), self.program.dir(), &[]),
         ];
         if self.program == Program::Check {
@@ -170,8 +170,7 @@ impl Build {
             parts.push(part("lab-pages", "pages", &[]));
         }
         if matches!(self.program, Program::Learn | Program::Check) {
-            let shared = ["tests/sim/src/trace", "tests/sim/src/internal/text.rs"];
-            parts.push(part("lab-debugger", "debugger", &shared));
+            parts.push(part("lab-debugger", "debugger", &["tests/sim/trace/src"]));
         }
         parts
     }

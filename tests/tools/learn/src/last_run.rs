@@ -100,7 +100,7 @@ pub fn previously_shown(
         trace.lab == lab
             && trace.test == test
             && trace.seed == seed
-            && file.has_keys(keep.unwrap_or("none"))
+            && file.trace.has_keys(keep.unwrap_or("none"))
             && trace.violation.is_some()
             && is_unchanged
     };

@@ -5,8 +5,7 @@ use challenges::given::closing_time::{Account, Id, Op, Ret, Transfer};
 use cluster::{Card, Challenge, Order, Promise};
 use node::Addr;
 use sim::judge::Linearizable;
-use sim::key::Draw;
-use sim::{Checker, Scenario, ms};
+use sim::{Checker, Draw, Scenario, ms};
 use std::num::NonZeroU32;
 use std::time::Duration;
 

@@ -5,8 +5,7 @@ use challenges::first_come::Registrar;
 use challenges::given::first_come::{Op, Ret};
 use cluster::{Card, Challenge, Order, Promise, Words};
 use sim::judge::Linearizable;
-use sim::key::Draw;
-use sim::{Checker, Scenario};
+use sim::{Checker, Draw, Scenario};
 
 const USERS: [&str; 3] = ["Ann", "Bob", "Cem"];
 

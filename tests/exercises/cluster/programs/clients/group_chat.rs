@@ -5,8 +5,7 @@ use challenges::given::group_chat::{Op, Ret};
 use challenges::group_chat::Phone;
 use cluster::{Card, Challenge, Order, Promise, Words};
 use node::Addr;
-use sim::key::Draw;
-use sim::{Checker, Scenario, ms};
+use sim::{Checker, Draw, Scenario, ms};
 use std::time::Duration;
 
 const USERS: [&str; 3] = ["Ann", "Bob", "Cem"];

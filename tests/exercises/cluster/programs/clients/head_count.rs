@@ -5,8 +5,7 @@ use challenges::given::head_count::{Op, Ret};
 use challenges::head_count::Door;
 use cluster::{Card, Challenge, Order, Promise};
 use node::Addr;
-use sim::key::Draw;
-use sim::{Checker, Scenario, ms};
+use sim::{Checker, Draw, Scenario, ms};
 use std::time::Duration;
 
 #[derive(Default)]

@@ -5,8 +5,7 @@ use challenges::given::moving_day::{Op, RequestId, Resize, Ret};
 use challenges::moving_day::Server;
 use cluster::{Card, Challenge, Order, Promise, Words};
 use sim::judge::Linearizable;
-use sim::key::Draw;
-use sim::{Checker, Scenario};
+use sim::{Checker, Draw, Scenario};
 
 const OPERATOR: usize = 2;
 const GROW: &str = "Add a server";

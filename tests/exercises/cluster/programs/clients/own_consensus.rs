@@ -5,8 +5,7 @@ use challenges::given::own_consensus::{Id, Op, Ret};
 use challenges::own_consensus::Server;
 use cluster::{Card, Challenge, Order, Promise};
 use sim::judge::Linearizable;
-use sim::key::Draw;
-use sim::{Checker, Scenario, ms};
+use sim::{Checker, Draw, Scenario, ms};
 use std::time::Duration;
 
 #[derive(Default)]

@@ -4,8 +4,7 @@ use super::support::price_tag::{DATABASE, FRONTS, Promises, Shop, shop};
 use challenges::given::price_tag::{Op, Ret, Tag};
 use cluster::{Card, Challenge, Order, Promise, Words};
 use node::Addr;
-use sim::key::Draw;
-use sim::{Checker, Scenario, ms};
+use sim::{Checker, Draw, Scenario, ms};
 use std::time::Duration;
 
 #[derive(Default)]

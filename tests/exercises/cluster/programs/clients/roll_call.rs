@@ -5,8 +5,7 @@ use challenges::given::roll_call::{DEADLINE, Op, Ret};
 use challenges::roll_call::Server;
 use cluster::{Card, Challenge, Order, Promise};
 use node::Addr;
-use sim::key::Draw;
-use sim::{Checker, Scenario, SimTime, Step, Violation, ms};
+use sim::{Checker, Draw, Scenario, SimTime, Step, Violation, ms};
 use std::time::Duration;
 
 const ASK: &str = "Who is alive?";

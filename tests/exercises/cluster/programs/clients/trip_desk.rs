@@ -4,8 +4,7 @@ use super::support::trip_desk::{Agency, DESK, Promises, SUPPLIERS, View, agency,
 use challenges::given::trip_desk::{Msg, Op, Orders, Ret, Status, Trip};
 use cluster::{Card, Challenge, Order, Promise, Words};
 use node::Addr;
-use sim::key::Draw;
-use sim::{Checker, Scenario};
+use sim::{Checker, Draw, Scenario};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

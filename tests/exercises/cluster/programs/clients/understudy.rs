@@ -5,8 +5,7 @@ use challenges::given::understudy::{Op, RequestId, Ret};
 use cluster::{Card, Challenge, Order, Promise, Words};
 use node::Addr;
 use sim::judge::Linearizable;
-use sim::key::Draw;
-use sim::{Checker, Scenario};
+use sim::{Checker, Draw, Scenario};
 
 #[derive(Default)]
 pub struct Understudy {

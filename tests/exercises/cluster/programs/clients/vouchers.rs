@@ -4,8 +4,7 @@ use super::support::vouchers::{OFFICES, Promises, offices};
 use challenges::given::vouchers::{Op, Ret};
 use challenges::vouchers::Office;
 use cluster::{Card, Challenge, Order, Promise, Words};
-use sim::key::Draw;
-use sim::{Checker, Scenario};
+use sim::{Checker, Draw, Scenario};
 
 /// They run out in the middle of a check of 30 s.
 const VOUCHERS: u32 = 600;

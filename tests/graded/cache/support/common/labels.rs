@@ -3,7 +3,7 @@
 use cache::{
     CacheReply, CacheRequest, Cast, CopyView, Look, Msg, Op, Page, Ret, RowRequest, Timer, View,
 };
-use sim::trace::Class;
+use sim::internal::trace::Class;
 use sim::{BandLabel, Label, Show};
 
 /// Returns the functions that label this lab's traces.

@@ -8,7 +8,8 @@ use services::shop::{
     LEASE, REGISTRY_TTL, REPORT_KEY, REPORT_LOCK, Report, Request, Ticket, accounts, from_json,
 };
 use services::{Posted, Token};
-use sim::{Map, SimTime, Violation};
+use sim::internal::Map;
+use sim::{SimTime, Violation};
 use std::time::Duration;
 use world::{Call, Effect, History, Reply, TESTER};
 

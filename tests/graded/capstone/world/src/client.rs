@@ -153,7 +153,7 @@ impl Host for Client {
     }
 
     fn random(&self) -> u64 {
-        sim::key::mix(self.rng_state.fetch_add(0x9e37_79b9_7f4a_7c15, Relaxed))
+        sim::internal::mix(self.rng_state.fetch_add(0x9e37_79b9_7f4a_7c15, Relaxed))
     }
 }
 

@@ -14,8 +14,8 @@ mod words;
 use crate::address::{Service, is_shop};
 use crate::machine::Machine;
 use crate::message::Msg;
-use sim::scenario::Recording;
-use sim::trace::{Class, Event, Kind, Trace};
+use sim::internal::Recording;
+use sim::internal::trace::{Class, Event, Kind, Trace};
 use sim::{Label, Show};
 use std::collections::BTreeSet;
 use story::Story;
@@ -61,7 +61,7 @@ pub(crate) fn draw(recording: &Recording<'_, Machine>, trace: &mut Trace) {
         let is_it = |it: &&Event| it.k == Kind::Send && it.id == fault.messages.first().copied();
         if let Some(sent) = trace.events.iter().find(is_it) {
             let label = format!("“{:.60}”", sent.m);
-            fault.text = fault.text.replacen(sim::trace::UNLABELLED_MESSAGE, &label, 1);
+            fault.text = fault.text.replacen(sim::internal::trace::UNLABELLED_MESSAGE, &label, 1);
         }
     }
     let ends = trace.events.iter().flat_map(|event| [Some(event.n), event.to]);

@@ -11,7 +11,7 @@ use crate::runtime::Runtime;
 use crate::trap::{Calls, Fault, SetTrap, Trap};
 use services::shop::{Answer, Config, Request, Shop, Start};
 use services::{Error, Result};
-use sim::key::mix;
+use sim::internal::mix;
 use sim::ms;
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -15,7 +15,7 @@ use crate::watch::{Judge, Watch};
 use node::Addr;
 use services::Account;
 use services::shop::{Config, Start};
-use sim::trace::Trace;
+use sim::internal::trace::Trace;
 use sim::{FaultKind, Faults, Scenario, Script, Strike, Test, ms};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

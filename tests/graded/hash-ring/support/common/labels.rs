@@ -1,7 +1,7 @@
 //! The labels that traces use for this lab's messages, operations, timers and states.
 
 use hash_ring::{Answering, By, Cast, GiveUp, Msg, Op, Reply, Report, Request, Ret, Timer, View};
-use sim::trace::{Class, in_words};
+use sim::internal::trace::{Class, in_words};
 use sim::{BandLabel, Label, Show};
 
 /// Returns the functions that label this lab's traces.

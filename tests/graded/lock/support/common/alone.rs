@@ -5,8 +5,8 @@ use super::*;
 use dist_lock::{Msg, Reply, Request, RequestId, Timer, Token, View};
 use node::driver::{self, Effect, Files, Input, Moment, Output, TimerChange};
 use node::{LocalTime, Node, OpId, WallTime};
-use sim::Map;
 use sim::Test;
+use sim::internal::Map;
 
 /// Returns the local time `millis` ms after a node starts.
 pub fn moment(millis: u64) -> LocalTime {

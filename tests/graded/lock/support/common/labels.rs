@@ -4,7 +4,7 @@ use dist_lock::{
     Cast, Msg, Op, Proof, RegisterReply, RegisterRequest, Reply, Request, Ret, StorageReply,
     StorageRequest, Timer, View,
 };
-use sim::trace::{Class, in_words};
+use sim::internal::trace::{Class, in_words};
 use sim::{BandLabel, Label, Show};
 
 /// Returns the functions that label this lab's traces.

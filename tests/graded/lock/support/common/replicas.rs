@@ -4,8 +4,8 @@
 use super::*;
 use dist_lock::{Ret, Token, View};
 use node::OpId;
-use sim::key::FaultKind;
-use sim::{Checker, Faults, RunSpec, Script};
+use sim::internal::RunSpec;
+use sim::{Checker, FaultKind, Faults, Script};
 
 /// Makes `addr` the leader.
 pub fn leads(w: &mut Script<Cast>, addr: Addr) {
@@ -45,7 +45,7 @@ pub fn asks_for(w: &mut Script<Cast>, by: Addr, time: Duration) -> OpId {
 pub fn violations(scene: &Scenario<Cast>) -> u64 {
     let fails = |seed: &u64| {
         let spec = RunSpec { seed: *seed, ..RunSpec::default() };
-        let failure = sim::run(scene, OneHolder, &spec).failure;
+        let failure = sim::internal::run(scene, OneHolder, &spec).failure;
         failure.is_some_and(|f| f.violation.invariant.starts_with("D-I1"))
     };
     (0..RUNS).filter(fails).count() as u64

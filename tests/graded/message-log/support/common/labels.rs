@@ -3,7 +3,7 @@
 use dist_message_log::{
     Acks, Batch, Cast, GroupReply, GroupRequest, Msg, Op, Refusal, Reply, Request, Ret, Timer, View,
 };
-use sim::trace::{Class, in_words};
+use sim::internal::trace::{Class, in_words};
 use sim::{BandLabel, Label, Show};
 
 /// Returns the functions that label this lab's traces.

@@ -2,7 +2,8 @@ use super::Compare;
 use super::invariants::{changed, handled, views};
 use dist_raft::{Kv, KvRet, Msg};
 use node::Addr;
-use sim::{Call, Checker, Event, Map, Step, Test, Violation};
+use sim::internal::Map;
+use sim::{Call, Checker, Event, Step, Test, Violation};
 use std::cell::Cell;
 
 /// Totals of what happened in a test's completed random runs.

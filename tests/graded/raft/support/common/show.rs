@@ -3,7 +3,7 @@
 use dist_raft::{
     AppendResult, Appended, Entry, Msg, Op, Raft, Ret, SnapshotResult, Term, Timer, View,
 };
-use sim::trace::{Class, in_words};
+use sim::internal::trace::{Class, in_words};
 use sim::{BandLabel, Label, Show};
 
 /// Returns the labels for a [`Raft`] without a store.

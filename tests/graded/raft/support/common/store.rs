@@ -9,8 +9,8 @@ use dist_raft::{
 };
 use node::{Addr, OpId};
 #[allow(unused_imports)] // unless the learner has removed `Debug`
-use sim::scenario::WithoutDebug as _;
-use sim::trace::in_words;
+use sim::internal::WithoutDebug as _;
+use sim::internal::trace::in_words;
 use sim::{Ask, BandLabel, Checker, Label, Scenario, Script, Show, Turn, ms};
 use std::sync::Arc;
 use std::time::Duration;

@@ -4,7 +4,8 @@
 use super::{Observed, SERVER};
 use dist_rpc::{Op, Ret};
 use node::OpId;
-use sim::{Checker, Event, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, Step, Violation};
 
 pub const AT_MOST_ONCE: &str = "A-I1 AtMostOnce";
 pub const REPLY_FIDELITY: &str = "A-I2 ReplyFidelity";

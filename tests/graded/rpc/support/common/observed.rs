@@ -3,8 +3,9 @@
 use dist_rpc::{Cast, CastConfig, Msg, Op, Ret, Timer};
 use node::{Addr, AfterFailedSync, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
-use sim::trace::Class;
-use sim::{BandLabel, Label, Map, Show};
+use sim::internal::Map;
+use sim::internal::trace::Class;
+use sim::{BandLabel, Label, Show};
 use std::hash::{Hash, Hasher};
 
 /// A client or the server.

@@ -4,7 +4,8 @@ use super::board::{DESIGNS, Response, SERVERS};
 use super::drawing::CLIENTS;
 use super::server::{Server, Version};
 use dist_testing::{Call, Dice, Faults, Op, Outcome, Request, Turn, Violation};
-use sim::{After, Ask, Draw, Retries, RunSpec, Scenario, SimTime, Strike, ms};
+use sim::internal::RunSpec;
+use sim::{After, Ask, Draw, Retries, Scenario, SimTime, Strike, ms};
 use std::time::Duration;
 
 // The tests keep their own copies of the limits in `given.rs`, which a learner could edit.
@@ -48,7 +49,7 @@ impl Suite {
     /// Performs run number `run`. That number is also the seed, regardless of the seed key.
     pub fn run(self, version: Version, run: u64) -> Run {
         let spec = RunSpec { seed: run, ..RunSpec::default() };
-        let outcome = sim::run(&self.scenario(version, run), (), &spec);
+        let outcome = sim::internal::run(&self.scenario(version, run), (), &spec);
         if let Some(failure) = outcome.failure {
             panic!("run {run} stopped early: {}", failure.violation.message);
         }

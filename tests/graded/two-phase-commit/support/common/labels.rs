@@ -4,7 +4,7 @@ use dist_commit::{
     Action, Cast, Decision, Gid, Job, Msg, Op, Query, Refused, Reply, Request, Ret, Row, SqlResult,
     Statement, Timer, View, Vote,
 };
-use sim::trace::{Class, in_words};
+use sim::internal::trace::{Class, in_words};
 use sim::{BandLabel, Label, Show};
 
 /// Returns the functions that label this lab's traces.

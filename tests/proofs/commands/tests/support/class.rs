@@ -59,7 +59,7 @@ impl Class {
 
     /// Adds two hidden tests, with 2 points in stage 1 and 3 points in stage 2.
     pub fn hide_tests(&self) {
-        let tests = r#"use sim::grade::grade;
+        let tests = r#"use sim::grade;
 
 #[test]
 fn secret_sum() {

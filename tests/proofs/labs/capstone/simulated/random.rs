@@ -2,8 +2,9 @@
 
 use super::{effect, probes, request};
 use services::shop::{Answer, accounts};
-use sim::trace::Kind;
-use sim::{Ask, RunSpec, Scenario, Violation, grade, ms};
+use sim::internal::RunSpec;
+use sim::internal::trace::Kind;
+use sim::{Ask, Scenario, Violation, grade, ms};
 use world::{History, Machine, Op, Service, Trouble, shop};
 
 /// A client for each verb, under all faults. After the faults, a last client reads the shop's balance.
@@ -69,7 +70,7 @@ fn a_select_without_biased_is_reported_with_its_remedy() {
 
 #[test]
 fn a_panic_in_a_spawned_task_ends_the_run_and_names_its_line() {
-    let outcome = sim::run(&troubled(&["spawn"]), (), &RunSpec::default());
+    let outcome = sim::internal::run(&troubled(&["spawn"]), (), &RunSpec::default());
     let panic = outcome.failure.and_then(|failure| failure.panic).unwrap();
     assert_eq!(panic.todo(), Some("a task"));
     assert!(panic.location.unwrap().contains("simulated.rs"));
@@ -78,7 +79,8 @@ fn a_panic_in_a_spawned_task_ends_the_run_and_names_its_line() {
 #[test]
 fn a_trace_has_one_lane_for_each_service_and_about_60_events() {
     let spec = RunSpec { trace: true, ..RunSpec::default() };
-    let trace = sim::run(&troubled(&["put", "post", "publish"]), (), &spec).trace.unwrap();
+    let trace =
+        sim::internal::run(&troubled(&["put", "post", "publish"]), (), &spec).trace.unwrap();
     let fronts = Service::ALL.map(|service| service.front().0);
     assert!(trace.nodes.iter().all(|lane| lane.role != "service" || fronts.contains(&lane.id)));
     assert!(trace.events.len() <= 60 && trace.folded > 200, "{} events", trace.events.len());

@@ -4,7 +4,8 @@ use super::{is_stopped, partition_of};
 use crate::support::COORDINATOR;
 use dist_message_log::{Cast, GroupView, Msg, Offset, Op, Refusal, Reply, Ret, View};
 use node::Addr;
-use sim::{Checker, Event, Map, Set, Step, Violation};
+use sim::internal::{Map, Set};
+use sim::{Checker, Event, Step, Violation};
 
 /// A partition, and an offset in it.
 type Place = (u32, Offset);

@@ -7,7 +7,8 @@ use dist_message_log::{
     View,
 };
 use node::{Addr, OpId};
-use sim::{Checker, Event, Map, Step, Violation};
+use sim::internal::Map;
+use sim::{Checker, Event, Step, Violation};
 
 const DURABLE: &str = "E-I1 CommittedDurable";
 

@@ -5,8 +5,7 @@ use crate::support::{add, get, put, write};
 use dist_raft::{Change, Kv, KvOp, KvRet, Refusal, Update};
 use lab_proofs::Mix;
 use node::Addr;
-use sim::scenario::Retries;
-use sim::{Ask, Scenario, Turn, ms};
+use sim::{Ask, Retries, Scenario, Turn, ms};
 
 /// An abandoned write may take effect at any later time, so each one multiplies the orders that
 /// the check of linearizability must try. After this number, a client only reads.

@@ -11,7 +11,7 @@ use dist_raft::{Entry, Payload};
 use node::driver::Input;
 use node::{Addr, Ctx, LocalTime, Node, OpId, Role};
 use serde::{Deserialize, Serialize};
-use sim::trace::Class;
+use sim::internal::trace::Class;
 use sim::{BandLabel, Label, Scenario, Show};
 
 /// The hosts on which the coordinator can run. The first one has the address that it has without Raft.

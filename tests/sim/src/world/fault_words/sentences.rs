@@ -3,7 +3,6 @@
 
 use super::cuts::Link;
 use super::{FollowUp, InjectedFault};
-use crate::internal::text::floor_char_boundary;
 use crate::key::{FaultKind, Tag};
 use crate::time::micros;
 use crate::trace::duration::duration_text;
@@ -11,6 +10,7 @@ use crate::trace::links::listed;
 use crate::trace::{Event, FaultImpact, Kind, Lane, clock_text};
 use crate::world::crashes::TIMER_LAG;
 use crate::world::lines::Lines;
+use sim_trace::boundaries::floor_char_boundary;
 
 /// A longer message is truncated, and a longer list of links is avoided if possible.
 const MAX_LABEL_BYTES: usize = 70;

@@ -3,7 +3,7 @@
 
 use crate::erased::Erased;
 use crate::printed::Printed;
-use crate::runs::{RunOptions, RunSpec};
+use crate::runs::RunSpec;
 use crate::scenario::Scenario;
 use crate::world::World;
 use node::Node;
@@ -22,18 +22,18 @@ pub(crate) fn clones_differ<N: Node>(
     checker: Erased<N>,
     seed: u64,
 ) -> bool {
-    let options = RunOptions::from(RunSpec {
+    let spec = RunSpec {
         seed,
         hash: true,
         ..RunSpec::default()
-    });
+    };
     let final_result = |mut world: World<N, Erased<N>>| {
         world.run_to_end();
-        let outcome = world.into_finished(&options).outcome;
+        let outcome = world.into_outcome(&spec);
         (outcome.hash, outcome.failure)
     };
     let booted = || {
-        let mut world = World::for_random_run(scenario, checker.clone(), &options);
+        let mut world = World::for_random_run(scenario, checker.clone(), &spec);
         world.begin();
         world
     };

@@ -4,12 +4,12 @@
 use crate::build::cargo::{Built, Package};
 use crate::build::crates;
 use crate::limits::Enforced;
+use crate::report::Baseline;
 use crate::report::readable::wrap_to_terminal;
 use crate::report::seed_key::SeedKey;
 use crate::report::{Release, Report, junit, learner_tests, screen};
 use crate::run::testing::{self, Settings, Side};
 use crate::source::rules::Violations;
-use crate::report::Baseline;
 use crate::workbook::manifest::{Lab, Stage, Test};
 use crate::workbook::points::Points;
 use crate::workbook::stage_set::StageSet;

@@ -28,7 +28,6 @@ const HARNESS_VARS: [&str; 16] = [
     "LAB_SCHEDULE",
     "LAB_COUNT",
     "LAB_DETAILED",
-    "LAB_WHOLE",
     "LAB_PART",
     "LAB_TAKEOVER",
     "LAB_BREADCRUMB",

@@ -2,10 +2,11 @@
 //! `S2 receives Vote from S1 (late, 80.000 ms after #4) (fault 1)`.
 
 use super::{Describer, Line};
+use crate::change::ChangeExt;
 use crate::format::{Change, Event, Kind};
-use crate::links::links_text;
 use crate::run::Message;
 use crate::words::format_time;
+use sim_trace::links::links_text;
 
 impl Describer<'_> {
     /// Describes the step's trigger, followed by any cut links, clock skew and faults that apply.

@@ -3,7 +3,7 @@
 
 use super::Rank::{Lead, Support};
 use super::{Case, Finding};
-use crate::duration::duration_text;
+use sim_trace::duration::duration_text;
 use std::collections::BTreeMap;
 
 /// How many kinds of message [`most_frequent_messages`] reports.
@@ -11,7 +11,7 @@ const MAX_KINDS: usize = 2;
 
 /// Explains a failure that's about latency or load. Finds nothing for other failures.
 pub(super) fn over_budget(case: &Case<'_>) -> Vec<Finding> {
-    if case.run.file().facts.is_about_latency {
+    if case.run.file().trace.facts.is_about_latency {
         slow_operation(case)
     } else if case.run.is_about_load() {
         most_frequent_messages(case)

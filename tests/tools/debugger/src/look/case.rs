@@ -3,6 +3,7 @@
 //! The *violation* is the check that failed, and the *subject* is the set of values that it's
 //! about, such as trip 2082. A step is an index into the run.
 
+use crate::change::ChangeExt;
 use crate::focus::{Focus, Operation, violation_subject};
 use crate::format::Change;
 use crate::prior_state::PriorState;

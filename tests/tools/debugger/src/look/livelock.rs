@@ -6,6 +6,7 @@
 
 use super::Rank::Lead;
 use super::{Case, Finding};
+use crate::change::ChangeExt;
 use crate::format::{Change, Kind};
 use crate::subject::Subject;
 use std::collections::BTreeMap;

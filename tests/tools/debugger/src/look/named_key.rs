@@ -7,6 +7,7 @@
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
+use crate::change::ChangeExt;
 use crate::format::Change;
 use crate::words::{has_phrase, is_address, is_ident_char};
 use std::collections::BTreeSet;

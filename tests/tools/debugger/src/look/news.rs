@@ -7,6 +7,7 @@
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
+use crate::change::ChangeExt;
 use crate::format::{Change, Kind};
 use crate::run::{Claim, Run};
 use crate::words::{address, format_millis, has_phrase};

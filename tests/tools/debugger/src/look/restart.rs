@@ -9,6 +9,7 @@
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding, Rank};
+use crate::change::ChangeExt;
 use crate::format::{Change, Event, Kind};
 use crate::run::Run;
 

@@ -10,6 +10,7 @@
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding, Rank};
+use crate::change::ChangeExt;
 use crate::run::Run;
 use std::cmp::Reverse;
 

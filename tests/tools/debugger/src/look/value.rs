@@ -4,6 +4,7 @@
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
+use crate::change::ChangeExt;
 use crate::change::is_empty_value;
 use crate::format::{Change, Event, Kind};
 use crate::run::Run;

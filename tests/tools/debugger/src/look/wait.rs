@@ -6,6 +6,7 @@
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
+use crate::change::ChangeExt;
 use crate::format::Kind;
 use crate::run::Run;
 use std::cmp::Reverse;

@@ -2,6 +2,7 @@
 //! that nothing did (`it does nothing`), or what the node knew beforehand (`It had term = 3`).
 
 use super::sentence::Sentence;
+use crate::change::ChangeExt;
 use crate::change::{is_empty_value, without_range};
 use crate::format::{Change, Event, Kind};
 use crate::words::{

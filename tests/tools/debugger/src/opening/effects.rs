@@ -2,8 +2,8 @@
 //! what then happened to its messages and writes. A clause is `None` if it doesn't apply.
 
 use super::sentence::{NAME_ONLY, Sentence};
-use crate::duration::duration_text;
 use crate::format::{Event, Kind};
+use sim_trace::duration::duration_text;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 

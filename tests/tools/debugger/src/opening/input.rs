@@ -2,9 +2,9 @@
 //! example: `at 120 ms, S2 gets Vote from S1 (overtaken by #9)`.
 
 use super::sentence::Sentence;
-use crate::duration::duration_text;
 use crate::format::Kind;
 use crate::words::format_millis;
+use sim_trace::duration::duration_text;
 
 impl Sentence<'_> {
     pub(super) fn input_clause(&self) -> String {

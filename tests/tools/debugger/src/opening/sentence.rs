@@ -12,6 +12,7 @@ use super::Pointer;
 use super::code::Target;
 use super::fields::prior_field;
 use super::lines::LineLayout;
+use crate::change::ChangeExt;
 use crate::describe::Describer;
 use crate::format::{Event, Kind};
 use crate::look::Finding;

@@ -17,7 +17,7 @@ impl Run {
             return;
         }
 
-        let facts = &self.file.facts;
+        let facts = &self.file.trace.facts;
         let probes: Vec<Option<usize>> = facts.probes.iter().map(|at| self.locate(at)).collect();
         let passed: HashMap<(Kind, EventId), &Vec<usize>> = facts
             .passed_probes
@@ -85,7 +85,7 @@ impl Run {
     /// Returns true if `step` calls a handler, and the probes show that all its code is ours.
     pub(crate) fn runs_only_our_code(&self, step: usize) -> bool {
         // Without an outline, no probe can be traced to one of the learner's functions.
-        let has_probes = !self.file.facts.probes.is_empty() && !self.file.outline.is_empty();
+        let has_probes = !self.file.trace.facts.probes.is_empty() && !self.file.outline.is_empty();
         has_probes && self.head(step).calls_handler() && self.steps[step].functions.is_empty()
     }
 

@@ -16,7 +16,8 @@ impl Run {
         if let Some(violation) = &trace.violation {
             trace.events.retain(|event| event.time() <= violation.t);
             trace.faults.retain(|fault| fault.t <= violation.t);
-            file.facts
+            trace
+                .facts
                 .held_calls
                 .retain(|call| call.time <= violation.t);
         }

@@ -134,7 +134,7 @@ impl Run {
     fn steps_of_impact(&self, fault: &Fault) -> Vec<usize> {
         let matches_fault =
             |impact: &&FaultImpact| impact.time == fault.t && impact.key == fault.key;
-        let Some(impact) = self.file.facts.faults.iter().find(matches_fault) else {
+        let Some(impact) = self.file.trace.facts.faults.iter().find(matches_fault) else {
             return Vec::new();
         };
 
@@ -160,8 +160,6 @@ fn merge_clock(clock: &mut [usize], other: &[usize]) {
 
 fn is_caused_by(impact: &FaultImpact, event: &Event) -> bool {
     match event.kind() {
-        // Only needed for traces from older releases, whose facts don't name the fault's event.
-        Kind::Part | Kind::Heal => impact.cuts_links && impact.event.is_none(),
         Kind::Crash => impact.crashed.contains(&event.node()),
         Kind::Pause => impact.paused.contains(&event.node()),
         _ => false,

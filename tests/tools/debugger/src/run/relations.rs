@@ -4,6 +4,7 @@
 //! Many of these scan the run, so they take time proportional to its length.
 
 use super::{Message, Run};
+use crate::change::ChangeExt;
 use crate::facts::{Damage, HeldCall};
 use crate::format::{Change, Event, Kind};
 
@@ -217,7 +218,7 @@ impl Run {
     /// If `step` is a restart, returns what the crash did to the node's files.
     pub(crate) fn damages_before(&self, step: usize) -> impl Iterator<Item = &Damage> {
         let crash = self.crash_before(step).map(|crash| self.head(crash));
-        self.file.facts.damages.iter().filter(move |damage| {
+        self.file.trace.facts.damages.iter().filter(move |damage| {
             crash.is_some_and(|crash| damage.time == crash.time() && damage.node == crash.node())
         })
     }

@@ -4,6 +4,7 @@
 //! `stock 4`, but not `stock 3`.
 
 use super::mention::{Mention, mentions, mentions_after};
+use crate::change::ChangeExt;
 use crate::format::{Change, Event, Kind};
 use crate::run::Run;
 use crate::words::{has_phrase, is_ident_char};

@@ -3,9 +3,10 @@
 //! A struct keeps all of its fields, each shortened in turn. A collection drops items instead, as
 //! in `[1, …40 more…, 42, 43]`. Widths are in bytes, and the result can exceed them.
 
-use crate::boundaries::{ceil_char_boundary, floor_char_boundary};
+use crate::change::ChangeExt;
 use crate::format::Change;
-use crate::parts::{entry, parts};
+use sim_trace::boundaries::{ceil_char_boundary, floor_char_boundary};
+use sim_trace::parts::{entry, parts};
 
 /// At this width or less, we cut out the middle of a value instead of shortening its parts.
 const MAX_UNPARSED_WIDTH: usize = 24;

@@ -11,7 +11,7 @@ use super::{
     LOCAL_TIME_SUFFIX, columns, leading_words, outer_variant, outside_brackets, parse_pair,
     values_of,
 };
-use crate::parts::{Parts, entry, parts};
+use sim_trace::parts::{Parts, entry, parts};
 
 /// Variants that add no information. `Peer` wraps a learner's own messages, to separate them from
 /// the provided ones.

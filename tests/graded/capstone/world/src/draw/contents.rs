@@ -4,7 +4,7 @@
 use crate::address::Service;
 use crate::call::{Call, Reply};
 use services::{Posted, Receipt};
-use sim::trace::{Detail, Fields, clock_text};
+use sim::internal::trace::{Detail, Fields, clock_text};
 use std::collections::BTreeMap;
 use std::time::Duration;
 

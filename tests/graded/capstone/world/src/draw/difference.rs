@@ -2,7 +2,7 @@
 //! path: `claims.0.sold`.
 
 use serde_json::Value;
-use sim::internal::text::{ceil_char_boundary, floor_char_boundary};
+use sim::internal::{ceil_char_boundary, floor_char_boundary};
 
 /// One place in which two values differ.
 pub(super) struct Difference {

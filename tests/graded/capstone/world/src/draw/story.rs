@@ -11,8 +11,8 @@ use crate::message::{Envelope, Msg, Op, Ret};
 use crate::trap::Fault;
 use node::Addr;
 use services::shop::{Answer, Request};
-use sim::scenario::Recording;
-use sim::trace::{Class, Event, Kind, Trace};
+use sim::internal::Recording;
+use sim::internal::trace::{Class, Event, Kind, Trace};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 

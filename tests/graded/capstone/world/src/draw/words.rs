@@ -6,7 +6,7 @@ use crate::call::{Call, Reply};
 use crate::message::{Op, Ret};
 use services::Mode;
 use services::shop::{Answer, Request, Seat};
-use sim::internal::text::floor_char_boundary;
+use sim::internal::floor_char_boundary;
 
 /// The maximum length of a value in a label, in bytes.
 const WIDTH: usize = 56;

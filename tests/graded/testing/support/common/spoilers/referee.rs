@@ -6,7 +6,7 @@
 //! It only reads fields and matches patterns, so a learner's trait implementations can't sway it.
 
 use dist_testing::{Call, Job, Op, Outcome};
-use sim::Map;
+use sim::internal::Map;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Promise {

@@ -9,7 +9,8 @@ use super::long::job_of;
 use super::runs::{FAULTS_END, Run, Suite, correct_version};
 use Kind::*;
 use dist_testing::{Call, Faults, Job, Op, Outcome};
-use sim::{Set, ms};
+use sim::internal::Set;
+use sim::ms;
 use std::ops::Range;
 use std::time::Duration;
 

@@ -8,7 +8,7 @@ use crate::draw::choice::Choice;
 use crate::draw::contents::{Contents, plain};
 use crate::draw::words::Words;
 use node::Addr;
-use sim::trace::{Class, Event, Kind};
+use sim::internal::trace::{Class, Event, Kind};
 
 impl Story<'_> {
     /// All events with their details. The chosen events are marked.
@@ -75,7 +75,7 @@ impl Story<'_> {
 
     fn describe(&self, told: &Told<'_>, placed: &Placed<'_>, event: &mut Event) {
         let envelope = told.envelope;
-        let at = envelope.at.map_or(String::new(), sim::trace::line_of);
+        let at = envelope.at.map_or(String::new(), sim::internal::trace::line_of);
         match (placed.says, event.k) {
             (Says::Call, Kind::Send) => {
                 let asked = envelope

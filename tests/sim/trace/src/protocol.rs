@@ -1,7 +1,6 @@
 //! The formats that graded tests and `cargo lab` share: a test's report, and the files of recorded
 //! failures.
 //!
-//! Both the simulator and `tests/tools/core` compile this file, so it can only depend on serde.
 //! Field names are part of the stored format, so don't rename them.
 
 use serde::{Deserialize, Serialize};

@@ -3,20 +3,18 @@
 //! A random run is identified by its seed and by the keys of the faults that it keeps, which
 //! `--keep` takes as a comma-separated list. To switch off a fault, we rerun without its keys.
 
-use crate::{Trace, TraceFile};
+use crate::format::Trace;
 use std::collections::BTreeSet;
 
-impl TraceFile {
+impl Trace {
     /// Returns true if `keep`, an argument of `--keep`, selects exactly this run's faults.
     pub fn has_keys(&self, keep: &str) -> bool {
         let wanted: BTreeSet<&str> = keep.split(',').filter(|key| *key != "none").collect();
         let matches = |keys: &[String]| wanted == keys.iter().map(String::as_str).collect();
         // A run that replayed whole phases of a search has two equivalent sets of keys.
-        self.facts.phase_keys.as_deref().is_some_and(matches) || matches(&self.trace.kept)
+        self.facts.phase_keys.as_deref().is_some_and(matches) || matches(&self.kept)
     }
-}
 
-impl Trace {
     /// Returns the keys to keep in order to rerun without fault `number`, counting from 1. The
     /// error is a message for the learner.
     pub fn kept_without(&self, number: usize) -> Result<Vec<String>, String> {

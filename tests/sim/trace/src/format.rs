@@ -1,8 +1,8 @@
 //! The types that make up a trace.
 //!
-//! Both the simulator and the debugger (`tests/tools/debugger`) compile this file, so it can only
-//! depend on serde. Field names are part of the stored format, so don't rename them.
+//! Field names are part of the stored format, so don't rename them.
 
+use crate::facts::Facts;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -53,6 +53,9 @@ pub struct Trace {
     /// Information that `cargo lab` adds in a replay.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replay: Option<Replay>,
+    /// What the events only describe in words. The book's traces have none.
+    #[serde(default, skip_serializing_if = "Facts::is_empty")]
+    pub facts: Facts,
     /// The events in the order they happened, so `t` never decreases.
     pub events: Vec<Event>,
 }

@@ -1,10 +1,8 @@
 //! Formats durations, so that the descriptions of faults and of steps round them the same way.
-//!
-//! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
 
 /// Formats a duration in milliseconds, with more decimals the shorter it is: `240 ms`, `3.5 ms`,
 /// `0.042 ms`.
-pub(crate) fn duration_text(micros: u64) -> String {
+pub fn duration_text(micros: u64) -> String {
     let precision = match micros {
         0..1_000 => 1,
         1_000..10_000 => 100,

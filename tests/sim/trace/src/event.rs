@@ -12,98 +12,101 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 impl Event {
-    pub(crate) fn kind(&self) -> Kind {
+    /// Returns what kind of event this is.
+    pub fn kind(&self) -> Kind {
         self.k
     }
 
     /// Returns the true time in microseconds, which can differ from the node's own clock.
-    pub(crate) fn time(&self) -> u64 {
+    pub fn time(&self) -> u64 {
         self.t
     }
 
     /// For the first event of a handler, returns the time on the node's clock, in microseconds.
     /// Only a detailed trace has it.
-    pub(crate) fn local_time(&self) -> Option<u64> {
+    pub fn local_time(&self) -> Option<u64> {
         self.details().time
     }
 
     /// For the first event of a step, returns true if the trace shows that a handler ran. In a
     /// plain trace, this is false even for real handlers, so use [`Event::kind`] to classify a
     /// step.
-    pub(crate) fn calls_handler(&self) -> bool {
+    pub fn calls_handler(&self) -> bool {
         self.local_time().is_some()
     }
 
     /// For a [`Kind::Set`], returns the timer's duration in microseconds.
-    pub(crate) fn timer_duration(&self) -> Option<u64> {
+    pub fn timer_duration(&self) -> Option<u64> {
         self.details().time
     }
 
-    pub(crate) fn node(&self) -> u32 {
+    /// Returns the ID of the node on which it happened.
+    pub fn node(&self) -> u32 {
         self.n
     }
 
     /// Returns the text to display, such as a message, a timer, a file name or a note. For a
-    /// delivery, use the label of its [send](crate::Run::source).
-    pub(crate) fn label(&self) -> &str {
+    /// delivery, use the label of its send.
+    pub fn label(&self) -> &str {
         &self.m
     }
 
     /// Returns the `Debug` text of the message, request, response or timer if the trace has it, and
     /// otherwise the label. A plain trace only has the label, which may be a summary, so different
     /// values can have the same text there.
-    pub(crate) fn full_text(&self) -> &str {
+    pub fn full_text(&self) -> &str {
         non_empty(&self.details().whole).unwrap_or(self.label())
     }
 
     /// Returns the `file:line` that requested this effect, or an empty string if it's unknown.
-    pub(crate) fn location(&self) -> &str {
+    pub fn location(&self) -> &str {
         &self.details().at
     }
 
     /// Returns true if this event sends a message or responds to a client.
-    pub(crate) fn is_output(&self) -> bool {
+    pub fn is_output(&self) -> bool {
         matches!(self.kind(), Kind::Send | Kind::Ret)
     }
 
     /// For a [`Kind::Op`], returns true if the client has tried the same operation before.
-    pub(crate) fn is_retry(&self) -> bool {
+    pub fn is_retry(&self) -> bool {
         self.of.is_some()
     }
 
-    pub(crate) fn is_refusal(&self) -> bool {
+    /// Returns true for a message or a response that rejects a request.
+    pub fn is_refusal(&self) -> bool {
         self.c == Some(Class::Refusal)
     }
 
     /// Returns the new values of the fields that changed in the node's `View`.
-    pub(crate) fn view_changes(&self) -> &BTreeMap<String, Value> {
+    pub fn view_changes(&self) -> &BTreeMap<String, Value> {
         &self.s
     }
 
     /// Returns what a detailed trace adds. In a plain trace, all the details are empty.
-    pub(crate) fn details(&self) -> &Detail {
+    pub fn details(&self) -> &Detail {
         static EMPTY: LazyLock<Detail> = LazyLock::new(Detail::default);
         self.d.as_deref().unwrap_or(&EMPTY)
     }
 
     /// Returns the changes to the node's fields or, for a write, to the saved value.
-    pub(crate) fn changes(&self) -> &[Change] {
+    pub fn changes(&self) -> &[Change] {
         &self.details().changes
     }
 
     /// For a node's first start, returns the node's complete `Debug` text.
-    pub(crate) fn initial_fields(&self) -> Option<&str> {
+    pub fn initial_fields(&self) -> Option<&str> {
         let Splice(_, _, text) = self.details().splices.first()?;
         Some(text)
     }
 
     /// Returns what's unusual about this event, such as `late` or `the client has left`.
-    pub(crate) fn remark(&self) -> Option<&str> {
+    pub fn remark(&self) -> Option<&str> {
         non_empty(&self.details().remark)
     }
 
     /// Returns the client's name, if this is a request.
-    pub(crate) fn client(&self) -> Option<&str> {
+    pub fn client(&self) -> Option<&str> {
         match self.kind() {
             Kind::Op => non_empty(&self.details().name),
             _ => None,
@@ -112,7 +115,7 @@ impl Event {
 
     /// Returns the file that this event writes, syncs, damages or finds after a restart. In a plain
     /// trace, only a sync has one.
-    pub(crate) fn file(&self) -> Option<&str> {
+    pub fn file(&self) -> Option<&str> {
         match self.kind() {
             Kind::Sync => Some(self.label()),
             Kind::Write | Kind::Loss | Kind::Found => non_empty(&self.details().name),
@@ -121,7 +124,7 @@ impl Event {
     }
 
     /// Returns the call's ID, if this event is a client giving up on a call.
-    pub(crate) fn abandoned_call(&self) -> Option<u64> {
+    pub fn abandoned_call(&self) -> Option<u64> {
         match self.kind() {
             Kind::Note => self.of,
             _ => None,
@@ -129,25 +132,27 @@ impl Event {
     }
 
     /// Returns true if this event says what a crash did to a file's unsynced writes.
-    pub(crate) fn is_unsynced_loss(&self) -> bool {
+    pub fn is_unsynced_loss(&self) -> bool {
         self.kind() == Kind::Loss && self.file().is_some()
     }
 
     /// Returns true if this event stands for an effect that a crash kept from happening.
-    pub(crate) fn is_prevented_effect(&self) -> bool {
+    pub fn is_prevented_effect(&self) -> bool {
         self.kind() == Kind::Loss && self.file().is_none()
     }
 
-    pub(crate) fn changes_timer(&self) -> bool {
+    /// Returns true if this event sets or cancels a timer.
+    pub fn changes_timer(&self) -> bool {
         matches!(self.kind(), Kind::Set | Kind::Unset)
     }
 
-    pub(crate) fn changes_link(&self) -> bool {
+    /// Returns true if this event cuts or heals a link.
+    pub fn changes_link(&self) -> bool {
         matches!(self.kind(), Kind::Part | Kind::Heal)
     }
 
     /// Returns true if this event is a handler's input or a machine fault, rather than an effect.
-    pub(crate) fn begins_step(&self) -> bool {
+    pub fn begins_step(&self) -> bool {
         match self.kind() {
             Kind::Recv | Kind::Timer | Kind::Op | Kind::Up => true,
             Kind::Crash | Kind::Pause | Kind::Resume | Kind::Clock => true,

@@ -1,13 +1,10 @@
 //! Reads and writes trace files. A file is one JSON object, with each event on its own line.
-//!
-//! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
 
-use super::facts::Facts;
-use super::format::{Trace, VERSION};
-use serde::Deserialize;
+use crate::facts::Facts;
+use crate::format::{Trace, VERSION};
 
 impl Trace {
-    /// Returns a copy of everything but the events.
+    /// Returns a copy of everything but the events and the facts.
     pub fn head(&self) -> Trace {
         Trace {
             lab: self.lab.clone(),
@@ -20,6 +17,7 @@ impl Trace {
             chosen: self.chosen.clone(),
             offers: self.offers.clone(),
             replay: self.replay.clone(),
+            facts: Facts::default(),
             events: Vec::new(),
             ..*self
         }
@@ -28,9 +26,21 @@ impl Trace {
     /// Serializes the trace with one event per line, so that changes to a committed trace make a
     /// readable diff.
     pub fn to_json(&self) -> String {
+        self.to_json_after(&Trace {
+            facts: self.facts.clone(),
+            ..self.head()
+        })
+    }
+
+    /// Serializes the trace for the book, which has no use for the facts.
+    pub fn to_json_without_facts(&self) -> String {
+        self.to_json_after(&self.head())
+    }
+
+    fn to_json_after(&self, head: &Trace) -> String {
         let expect_json =
             |result: Result<String, serde_json::Error>| result.expect("a trace is plain data");
-        let head = expect_json(serde_json::to_string(&self.head()));
+        let head = expect_json(serde_json::to_string(head));
         let mut out = head
             .strip_suffix("]}")
             .expect("the events come last")
@@ -44,19 +54,7 @@ impl Trace {
         out
     }
 
-    /// Like [`Trace::to_json`], but adds a `facts` member. Every release of [`Trace::from_json`]
-    /// ignores that member.
-    pub fn to_json_with(&self, facts: &Facts) -> String {
-        let facts = serde_json::to_string(facts).expect("facts are plain data");
-        let trace = self.to_json();
-        let members = trace.strip_prefix('{').expect("a trace is an object");
-        format!("{{\"facts\":{facts},{members}")
-    }
-
     /// Parses a trace, and checks that it has the current format version.
-    // This is inline so that only programs that read traces compile the parser. A learner's first
-    // test result has to wait for this crate to build.
-    #[inline]
     pub fn from_json(text: &str) -> Result<Self, TraceError> {
         let trace: Self =
             serde_json::from_str(text).map_err(|error| TraceError::Json(error.to_string()))?;
@@ -64,21 +62,6 @@ impl Trace {
             return Err(TraceError::Version(trace.v));
         }
         Ok(trace)
-    }
-}
-
-impl Facts {
-    /// Parses the facts in a trace file, or returns `None` if it has none.
-    // Inline for the same reason as `Trace::from_json`.
-    #[inline]
-    pub fn from_json(text: &str) -> Result<Option<Self>, TraceError> {
-        #[derive(Deserialize)]
-        struct File {
-            facts: Option<Facts>,
-        }
-        let file: File =
-            serde_json::from_str(text).map_err(|error| TraceError::Json(error.to_string()))?;
-        Ok(file.facts)
     }
 }
 

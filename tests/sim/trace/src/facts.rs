@@ -1,22 +1,14 @@
 //! Structured data about a run, for things that the trace itself only describes in prose.
-//!
-//! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
 
-use super::format::{Event, Kind};
+use crate::format::{Event, Kind};
 use serde::{Deserialize, Serialize};
 
-/// Typed facts about one run, which are stored in the same file as its
-/// [`Trace`](super::format::Trace).
-///
-/// Adding a field or a variant to the trace's own types would break code that builds or matches
-/// them. These types can grow: they're non-exhaustive, missing fields get their defaults, and
-/// unknown fields are ignored.
+/// Typed facts about one run. A missing field gets its default, and an unknown one is ignored.
 ///
 /// A fact never refers to an event by its index, because a lab that draws its own traces removes
 /// events afterward.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Facts {
     /// The impact of each of the trace's faults.
     pub faults: Vec<FaultImpact>,
@@ -26,8 +18,6 @@ pub struct Facts {
     pub held_calls: Vec<HeldCall>,
     /// Whether the violation is an exceeded latency budget.
     pub is_about_latency: bool,
-    /// What the run does without one of its faults. Only releases up to 0.4 wrote this.
-    pub contrast: Option<Contrast>,
     /// The writes that make a file shorter, in order.
     pub truncations: Vec<Truncation>,
     /// The crashes that are planned shutdowns rather than faults.
@@ -42,18 +32,18 @@ pub struct Facts {
     /// For each handler that passed any probes, its first event and their indices in `probes`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub passed_probes: Vec<(Kind, EventId, Vec<usize>)>,
-    /// The files with the tasks of the test's stage. Only releases up to 0.6 wrote this.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub task_files: Vec<String>,
-    /// The lab's files that have only provided code. Only releases up to 0.6 wrote this.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub provided_files: Vec<String>,
+}
+
+impl Facts {
+    /// Returns true if there's nothing to store.
+    pub fn is_empty(&self) -> bool {
+        *self == Facts::default()
+    }
 }
 
 /// What one fault did to nodes and links.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct FaultImpact {
     /// The fault's key in the trace.
     pub key: String,
@@ -76,7 +66,6 @@ pub struct FaultImpact {
 /// A write that truncates a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Truncation {
     /// The write in the trace.
     pub event: EventId,
@@ -89,7 +78,6 @@ pub struct Truncation {
 /// What a crash did to the unsynced writes of one file.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Damage {
     /// The crash's true time in microseconds.
     pub time: u64,
@@ -107,7 +95,6 @@ pub struct Damage {
 /// handles it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct HeldCall {
     /// The true time of its arrival, in microseconds.
     pub time: u64,
@@ -121,24 +108,10 @@ pub struct HeldCall {
     pub label: String,
 }
 
-/// A step in which a node reacts differently to the same input if one fault is left out.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-#[non_exhaustive]
-pub struct Contrast {
-    /// The number of the fault, starting at 1.
-    pub fault: usize,
-    /// The number of the step, starting at 1.
-    pub step: usize,
-    /// The label of what the node sends or answers instead.
-    pub instead: String,
-}
-
 /// Identifies an event among those of its kind. It stays valid if events with a different node,
 /// time or kind are removed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct EventId {
     /// True time in microseconds.
     pub time: u64,

@@ -1,8 +1,6 @@
 //! Describes a set of cut links in one short sentence, by grouping nodes that have the same links.
-//!
-//! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
 
-use super::format::Lane;
+use crate::format::Lane;
 
 /// Describes the network, as in `the links between hotel and the others are cut`. If it's shorter
 /// to list the working links, it does that instead. Each link is (sender, receiver).
@@ -58,7 +56,7 @@ fn group_into_blocks<'n>(links: &[(u32, u32)], nodes: &'n [Lane]) -> Vec<Block<'
 }
 
 /// Describes `links` with phrases such as `between hotel and the others` or `from A to B, C`.
-pub(crate) fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
+pub fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
     let blocks = group_into_blocks(links, nodes);
     let mut phrases = Vec::new();
     for (index, Block { senders, receivers }) in blocks.iter().enumerate() {

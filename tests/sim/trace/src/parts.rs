@@ -1,6 +1,4 @@
 //! Splits the `Debug` or JSON text of a value into its parts, one level at a time.
-//!
-//! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
 
 /// A value with brackets, such as `Vote { term: 3 }`, `Some(n2)` or `[1, 2]`.
 pub struct Parts<'t> {
