@@ -89,7 +89,7 @@ fn a_line_ends_with_a_newline() {
 }
 
 #[test]
-fn a_line_is_as_long_however_it_comes() {
+fn the_line_length_limit_applies_however_the_line_arrives() {
     grade("C-I7 WireFidelity", |t| {
         // Five bytes are allowed before the newline.
         for (input, long) in [
@@ -116,7 +116,7 @@ fn a_line_is_as_long_however_it_comes() {
 }
 
 #[test]
-fn a_storage_command_says_what_to_store() {
+fn storage_commands_are_read_correctly() {
     grade("C-I7 WireFidelity", |t| {
         let modes = [
             ("set", Mode::Set),
@@ -147,7 +147,7 @@ fn a_storage_command_says_what_to_store() {
 }
 
 #[test]
-fn a_change_says_what_to_change() {
+fn delete_incr_decr_and_touch_are_read_correctly() {
     grade("C-I7 WireFidelity", |t| {
         let (k, count) = (key("k"), |delta| Command::Count { key: key("k"), delta });
         let touch = |exptime| Command::Touch { key: key("k"), exptime };
@@ -174,7 +174,7 @@ fn a_change_says_what_to_change() {
 }
 
 #[test]
-fn what_is_wrong_has_a_name() {
+fn each_kind_of_mistake_in_a_line_gets_the_right_error() {
     grade("C-I7 WireFidelity", |t| {
         let longer = "k".repeat(KEY_MAX + 1);
         let (long, gone) = (format!("set {longer} 0 0 3"), format!("delete {longer}"));
@@ -227,7 +227,7 @@ fn what_is_wrong_has_a_name() {
 }
 
 #[test]
-fn a_value_may_be_anything() {
+fn a_value_can_contain_any_bytes() {
     grade("C-I7 WireFidelity", |t| {
         let all: Vec<u8> = (0..=u8::MAX).collect();
         for value in [&b""[..], b"\r\n", b"\r", b"\n", b"a\r\nquit\r\nb", b"END\r\n\r\n", &all] {
@@ -262,7 +262,7 @@ fn a_value_ends_where_its_length_says() {
 }
 
 #[test]
-fn one_read_may_hold_one_request() {
+fn one_read_can_contain_one_request() {
     grade("C-I7 WireFidelity", |t| {
         for request in
             ["get a\r\n", "set a 0 60 3\r\nabc\r\n", "delete a noreply\r\n", "mg a v\r\n"]
@@ -275,7 +275,7 @@ fn one_read_may_hold_one_request() {
 }
 
 #[test]
-fn one_read_may_hold_many_requests() {
+fn one_read_can_contain_many_requests() {
     grade("C-I7 WireFidelity", |t| {
         let told = decode_whole(t, b"get a\r\nset b 0 0 1\r\nx\r\ndelete c\r\nget d\r\n");
         let wanted = ["get a\\r\\n", "set b 0 0 1\\r\\nx\\r\\n", "delete c\\r\\n", "get d\\r\\n"];
@@ -287,7 +287,7 @@ fn one_read_may_hold_many_requests() {
 }
 
 #[test]
-fn a_request_may_be_cut_anywhere() {
+fn the_network_can_split_a_request_anywhere() {
     grade("C-I7 WireFidelity", |t| {
         let (stream, wanted) = conversation();
         for at in 1..stream.len() {
@@ -304,7 +304,7 @@ fn a_request_may_be_cut_anywhere() {
 }
 
 #[test]
-fn a_thousand_random_cuts() {
+fn a_thousand_random_ways_to_split_a_stream() {
     grade("C-I7 WireFidelity", |t| {
         let (stream, wanted) = conversation();
         let mut random = 1_u64;
@@ -333,7 +333,7 @@ fn a_thousand_random_cuts() {
 }
 
 #[test]
-fn a_refused_request_takes_its_data_along() {
+fn a_rejected_requests_data_block_is_skipped() {
     grade("C-I7 WireFidelity", |t| {
         let megabyte = vec![b'\n'; 1 << 20];
         for line in [
@@ -389,7 +389,7 @@ fn a_refused_request_takes_its_data_along() {
 }
 
 #[test]
-fn no_answer_is_none_even_if_it_is_no() {
+fn a_rejected_command_with_noreply_gets_no_reply() {
     grade("C-I7 WireFidelity", |t| {
         let data = "x".repeat(LONGEST + 1);
         let refused = [

@@ -41,7 +41,7 @@ fn look(queue: &Queue, links: &Links) -> (Vec<usize>, Vec<usize>, usize) {
 }
 
 #[test]
-fn a_slot_leaves_its_queue_from_anywhere() {
+fn a_slot_can_be_removed_from_anywhere_in_its_queue() {
     grade("C-I6 Memory", |t| {
         // Remove four slots in every order, given by the digits of `number` in base 4. Another
         // queue shares the same table.
@@ -78,7 +78,7 @@ fn a_slot_leaves_its_queue_from_anywhere() {
 }
 
 #[test]
-fn lru_takes_who_was_not_used_for_longest() {
+fn lru_evicts_the_least_recently_used_item() {
     grade("C-I6 Memory", |t| {
         t.check_eq(
             tell(&mut Lru::default(), "a b c", 3),
@@ -101,7 +101,7 @@ fn lru_takes_who_was_not_used_for_longest() {
 }
 
 #[test]
-fn sieve_lets_pass_who_was_visited() {
+fn sieve_keeps_visited_items() {
     grade("C-I6 Memory", |t| {
         let gone = tell(&mut Sieve::default(), "a b c +a", 1);
         t.check_eq(
@@ -124,7 +124,7 @@ fn sieve_lets_pass_who_was_visited() {
 }
 
 #[test]
-fn the_hand_goes_on_where_it_was() {
+fn sieves_hand_continues_from_where_it_stopped() {
     grade("C-I6 Memory", |t| {
         let mut sieve = Sieve::default();
         t.check_eq(
@@ -159,7 +159,7 @@ fn the_hand_goes_on_where_it_was() {
 }
 
 #[test]
-fn s3_fifo_soon_lets_go_who_came_once() {
+fn s3_fifo_quickly_evicts_items_that_arent_used_again() {
     grade("C-I6 Memory", |t| {
         let gone = tell(&mut S3Fifo::default(), "a b c +a +a +b", 3);
         t.check_eq(
@@ -202,7 +202,7 @@ fn is_known(main: usize, small: usize, others: usize) -> bool {
 }
 
 #[test]
-fn s3_fifo_looks_again_at_who_is_in_the_main_queue() {
+fn s3_fifo_keeps_used_items_in_the_main_queue() {
     grade("C-I6 Memory", |t| {
         let mut policy = S3Fifo::default();
         tell(&mut policy, "a b c", 3);
@@ -283,7 +283,7 @@ where
 }
 
 #[test]
-fn every_policy_does_what_its_plain_twin_does() {
+fn each_policy_matches_a_simple_model() {
     grade("C-I6 Memory", |t| {
         compare::<Lru, PlainLru>(t, "LRU");
         compare::<Sieve, PlainSieve>(t, "SIEVE");
@@ -302,7 +302,7 @@ fn set(store: &mut Store, number: u64, length: usize) -> Stored {
 }
 
 #[test]
-fn a_new_item_takes_the_place_of_as_many_as_it_needs() {
+fn a_new_item_evicts_as_many_items_as_it_needs() {
     grade("C-I6 Memory", |t| {
         let mut store = store(PolicyKind::Lru);
         let mut next = 0;
@@ -383,7 +383,7 @@ fn a_new_item_takes_the_place_of_as_many_as_it_needs() {
 }
 
 #[test]
-fn only_a_read_or_a_new_value_is_a_use() {
+fn only_a_read_or_a_new_value_counts_as_a_use() {
     grade("C-I6 Memory", |t| {
         let order = |store: &Store| {
             let names = store.keys().into_iter().map(|name| name.escape_ascii().to_string());
@@ -461,7 +461,7 @@ fn agrees(store: &Store, values: &Map<u64, usize>) -> Result<(), String> {
 }
 
 #[test]
-fn list_and_index_agree_after_each_step() {
+fn the_policy_and_the_index_contain_the_same_items() {
     grade("C-I6 Memory", |t| {
         for policy in [PolicyKind::Lru, PolicyKind::Sieve, PolicyKind::S3Fifo] {
             let (mut store, mut random) = (store(policy), Random(3));
@@ -504,7 +504,7 @@ fn list_and_index_agree_after_each_step() {
 }
 
 #[test]
-fn lru_misses_as_often_as_computed() {
+fn lrus_miss_ratio_matches_the_prediction() {
     grade("C-I6 Memory", |t| {
         for (alpha, room) in [(0.8, 100), (1.0, 100), (1.2, 1_000)] {
             let popularity = zipf(100_000, alpha);
@@ -520,7 +520,7 @@ fn lru_misses_as_often_as_computed() {
 }
 
 #[test]
-fn sieve_and_s3_fifo_miss_as_seldom_as_they_should() {
+fn the_miss_ratios_of_sieve_and_s3_fifo_are_as_expected() {
     grade("C-I6 Memory", |t| {
         // These ratios come from long runs of another implementation, with other requests.
         for (alpha, sieve, s3_fifo) in

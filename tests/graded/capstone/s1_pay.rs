@@ -145,7 +145,7 @@ pub fn a_payment_survives_a_fault_at_every_call() {
 }
 
 #[test]
-pub fn an_outage_of_the_ledger_is_no_failed_order() {
+pub fn a_ledger_outage_isnt_mistaken_for_a_failed_order() {
     grade("H-I1", |t| {
         theater().script(t, |run| {
             let orders = [pay("ann-1", 25), pay("bob-1", 25), pay("cy-1", 25)];

@@ -308,7 +308,7 @@ fn order_during_a_slow_read(run: &mut Run, trap: Trap) {
 }
 
 #[test]
-pub fn a_refusal_survives_a_fault_at_every_call() {
+pub fn a_failed_order_survives_a_fault_at_every_call() {
     grade("H-I3", |t| {
         for impatient in [false, true] {
             let play = |run: &mut Run, trap| compete(run, trap, "pat", impatient, ms(20));

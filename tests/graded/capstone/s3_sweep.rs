@@ -141,7 +141,7 @@ fn abandon_many_holds(theater: &Theater, run: &mut Run, time: Duration) {
 }
 
 #[test]
-pub fn a_late_payment_meets_the_sweeper() {
+pub fn a_late_payment_races_with_the_sweeper() {
     grade("H-I4", |t| {
         theater().at_every_call(t, &[Fault::PauseBefore(SETTLE)], |run, trap| {
             order_and_leave(run, Calls::Writes, trap);
@@ -256,7 +256,7 @@ fn order_and_leave_late(run: &mut Run, late: Duration) {
 }
 
 #[test]
-pub fn a_young_hold_is_not_swept() {
+pub fn a_recent_hold_isnt_swept() {
     grade("H-I2", |t| {
         theater().script(t, |run| {
             // Each payment takes 400 ms. Together they outlast a round of any sweeper.

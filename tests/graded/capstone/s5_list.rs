@@ -134,7 +134,7 @@ fn herd(run: &mut Run) -> Vec<OpId> {
 }
 
 #[test]
-pub fn an_empty_cache_causes_no_thundering_herd() {
+pub fn an_empty_cache_doesnt_cause_a_thundering_herd() {
     grade("H-I10", |t| {
         theater().script(t, |run| {
             // First the cache is empty, then its list has expired, and finally the list is too old
@@ -193,7 +193,7 @@ fn fill_and_sell(run: &mut Run, trap: Trap, busy: bool, must_answer: bool) {
 }
 
 #[test]
-pub fn a_fill_survives_a_fault_at_every_call() {
+pub fn filling_the_cache_survives_a_fault_at_every_call() {
     grade("H-I9", |t| {
         for busy in [false, true] {
             theater().at_every_call(t, &process_faults(ms(2_500)), |run, trap| {

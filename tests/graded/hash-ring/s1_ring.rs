@@ -14,7 +14,7 @@ fn owners(ring: &Ring, keys: &[u64]) -> Vec<Option<Member>> {
 }
 
 #[test]
-fn a_hash_has_a_slot() {
+fn a_positive_hash_has_a_slot() {
     grade("B-I1 SetDeterminism", |t| {
         for slots in [1, 2, 3, 10, 12, 1_000] {
             for hash in [0, 1, 2, 7, 1_000_003, i32::MAX] {
@@ -27,7 +27,7 @@ fn a_hash_has_a_slot() {
 }
 
 #[test]
-fn a_negative_hash_has_a_slot_too() {
+fn a_negative_hash_gets_its_slot_by_kafkas_rule() {
     grade("B-I1 SetDeterminism", |t| {
         // The 32-bit FNV-1a hash of this key is 2^31, which as an i32 has no positive counterpart.
         let fnv = |hash: u32, byte: u8| (hash ^ u32::from(byte)).wrapping_mul(16_777_619);
@@ -46,7 +46,7 @@ fn a_negative_hash_has_a_slot_too() {
 }
 
 #[test]
-fn a_ring_gives_each_key_to_one_of_its_members() {
+fn each_key_belongs_to_a_member() {
     grade("B-I1 SetDeterminism", |t| {
         let keys = keys(1_000);
         let mut ring = Ring::new(Space::FULL, count_of(40));
@@ -94,7 +94,7 @@ fn a_key_belongs_to_the_next_point_clockwise() {
 }
 
 #[test]
-fn every_point_of_a_heavy_member_stands_where_its_number_says() {
+fn all_70_000_points_of_a_heavy_member_are_in_the_right_positions() {
     grade("B-I3 Balance", |t| {
         // More points than 8 or 16 bits can count.
         let weights = [(web(1), 1), (web(2), 3), (web(3), 70)];
@@ -133,7 +133,7 @@ fn every_point_of_a_heavy_member_stands_where_its_number_says() {
 }
 
 #[test]
-fn behind_the_last_point_the_circle_goes_on_with_the_first() {
+fn the_circle_wraps_around_from_the_last_point_to_the_first() {
     grade("B-I1 SetDeterminism", |t| {
         let ring = ring_of(Space::FULL, 3, &webs(4));
         let sorted: Vec<&Point> = ring.points().collect();
@@ -158,7 +158,7 @@ fn behind_the_last_point_the_circle_goes_on_with_the_first() {
 }
 
 #[test]
-fn members_may_join_in_any_order() {
+fn the_order_in_which_members_join_doesnt_matter() {
     grade("B-I1 SetDeterminism", |t| {
         let circle = Circle::of(small(), 3, &four());
         let points: BTreeSet<u64> = circle.all().iter().map(|(position, _)| *position).collect();
@@ -186,7 +186,7 @@ fn members_may_join_in_any_order() {
 }
 
 #[test]
-fn no_history_of_four_members_leaves_a_trace() {
+fn former_members_leave_no_trace_on_the_ring() {
     grade("B-I1 SetDeterminism", |t| {
         let keys = Circle::of(small(), 3, &four()).edges();
         let mut histories = Histories { keys, known: BTreeMap::new() };
@@ -260,7 +260,7 @@ fn a_member_that_leaves_gives_up_only_its_own_keys() {
 }
 
 #[test]
-fn a_point_that_two_members_share_stays_with_the_other() {
+fn removing_a_member_keeps_other_members_points_at_the_same_position() {
     grade("B-I2 MinimalDisruption", |t| {
         let keys: Vec<u64> = (0..256).map(|position| position << 56).collect();
         for removed in four() {
@@ -325,7 +325,7 @@ fn copies_of_a_key_are_on_different_members() {
 }
 
 #[test]
-fn a_walk_meets_each_member_once() {
+fn a_walk_returns_each_member_once() {
     grade("B-I5 DistinctReplicas", |t| {
         let rings = [(small(), 3, 6), (Space::FULL, 5, 6), (Space::new(3), 4, 6), (small(), 1, 90)];
         for (space, points, count) in rings {
@@ -364,7 +364,7 @@ fn a_walk_meets_each_member_once() {
 }
 
 #[test]
-fn more_points_make_the_parts_more_even() {
+fn more_points_make_the_shares_more_even() {
     grade("B-I3 Balance", |t| {
         // Each pair is the number of points per member, and the standard error that Lamping and
         // Veach report for it (arXiv 1406.2294).
@@ -391,7 +391,7 @@ fn more_points_make_the_parts_more_even() {
 }
 
 #[test]
-fn ten_members_of_160_points_share_the_circle_evenly() {
+fn ten_members_with_160_points_each_have_similar_shares() {
     grade("B-I3 Balance", |t| {
         let members = webs(10);
         let ring = ring_of(Space::FULL, 160, &members);
@@ -419,7 +419,7 @@ fn ten_members_of_160_points_share_the_circle_evenly() {
 }
 
 #[test]
-fn a_heavier_member_has_more_of_the_circle() {
+fn a_member_with_more_weight_has_a_larger_share() {
     grade("B-I3 Balance", |t| {
         let mut ring = Ring::new(Space::FULL, count_of(50));
         let mut circle = Circle::new(Space::FULL, 50);

@@ -27,7 +27,7 @@ fn shards(members: &[Member]) -> Shards {
 }
 
 #[test]
-fn each_way_gives_each_key_to_a_member() {
+fn each_map_gives_every_key_to_a_member() {
     grade("B-I1 SetDeterminism", |t| {
         let (members, keys) = (webs(3), keys(300));
         t.check_eq(rendezvous(&[], 7), None, "the owner if there are no members");
@@ -77,7 +77,7 @@ fn the_highest_score_wins() {
 }
 
 #[test]
-fn of_equal_scores_the_first_name_wins() {
+fn if_two_scores_are_equal_the_name_that_sorts_first_wins() {
     grade("B-I1 SetDeterminism", |t| {
         // These two names, which a search found, have the same 64-bit hash, so they tie for every
         // key.
@@ -112,7 +112,7 @@ fn of_equal_scores_the_first_name_wins() {
 }
 
 #[test]
-fn rendezvous_moves_nothing_but_what_it_must() {
+fn with_rendezvous_only_a_removed_members_keys_move() {
     grade("B-I2 MinimalDisruption", |t| {
         let (members, keys) = (webs(10), keys(2_000));
         let before = owners_by_rendezvous(&members, &keys);
@@ -132,7 +132,7 @@ fn rendezvous_moves_nothing_but_what_it_must() {
 }
 
 #[test]
-fn jump_gives_the_published_buckets() {
+fn jump_returns_the_published_buckets() {
     grade("B-I1 SetDeterminism", |t| {
         // Test vectors from Guava's HashingTest, which implementations in other languages use too:
         // first keys 0 to 19 with 100 buckets, then individual cases.
@@ -248,7 +248,7 @@ fn a_new_bucket_takes_keys_only_for_itself() {
 }
 
 #[test]
-fn only_the_last_bucket_leaves() {
+fn only_the_last_bucket_can_be_removed() {
     grade("B-I2 MinimalDisruption", |t| {
         let (keys, members) = (keys(2_000), webs(10));
         let owners = |shards: &Shards| -> Vec<Option<Member>> {
@@ -310,7 +310,7 @@ fn only_the_last_bucket_leaves() {
 }
 
 #[test]
-fn a_preference_meets_every_slot_once() {
+fn a_members_preferences_include_every_slot_once() {
     grade("B-I3 Balance", |t| {
         for size in [2_usize, 3, 7, 13, 101, 1_009] {
             for member in webs(20) {
@@ -333,7 +333,7 @@ fn a_preference_meets_every_slot_once() {
 }
 
 #[test]
-fn the_size_is_a_prime_above_a_hundred_a_member() {
+fn the_size_is_a_prime_above_100_slots_per_member() {
     grade("B-I3 Balance", |t| {
         let published =
             [(0, 2), (1, 101), (2, 211), (3, 307), (10, 1_009), (100, 10_007), (1_000, 100_003)];
@@ -380,7 +380,7 @@ fn filled(members: &[Member], size: usize) -> Vec<Member> {
 }
 
 #[test]
-fn a_table_is_filled_in_turns() {
+fn members_take_turns_filling_the_table() {
     grade("B-I3 Balance", |t| {
         let small = [(1, 2), (2, 2), (3, 7), (7, 7), (5, 101), (16, 257), (10, 1_009)];
         // This is the table size for 1,000 members. The last free slots come so late in a member's
@@ -429,7 +429,7 @@ fn a_table_does_not_depend_on_the_order_of_its_members() {
 }
 
 #[test]
-fn a_size_that_is_no_prime_is_refused() {
+fn a_size_that_isnt_prime_is_rejected() {
     grade("B-I3 Balance", |t| {
         let common = |mut a: u64, mut b: u64| {
             while b > 0 {

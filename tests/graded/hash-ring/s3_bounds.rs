@@ -19,7 +19,7 @@ fn ring(count: usize, points: u32) -> Ring {
 }
 
 #[test]
-fn with_room_a_key_stays_with_its_owner() {
+fn if_there_is_room_a_key_goes_to_its_owner() {
     grade("B-I4 Capacity", |t| {
         let ring = ring(3, 20);
         for how in BOTH {
@@ -103,7 +103,7 @@ fn four_keys_fit_into_three_members() {
 }
 
 #[test]
-fn nobody_is_ever_above_its_cap() {
+fn no_member_is_ever_above_its_cap() {
     grade("B-I4 Capacity", |t| {
         let (ring, keys) = (ring(50, 1), keys(1_000));
         for how in BOTH {
@@ -116,7 +116,7 @@ fn nobody_is_ever_above_its_cap() {
 }
 
 #[test]
-fn the_walk_past_full_members_goes_round() {
+fn the_search_for_room_goes_around_the_whole_circle() {
     grade("B-I4 Capacity", |t| {
         for members in 2..=5 {
             let ring = ring(members, 1);
@@ -144,7 +144,7 @@ fn the_walk_past_full_members_goes_round() {
 }
 
 #[test]
-fn a_full_member_sends_keys_on_as_it_should() {
+fn a_full_members_keys_overflow_as_configured() {
     grade("B-I4 Capacity", |t| {
         for how in BOTH {
             // In the last two cases, one member is heavier. It has more points, but the same cap.
@@ -181,7 +181,7 @@ fn a_full_member_sends_keys_on_as_it_should() {
 }
 
 #[test]
-fn jumps_go_to_other_places_and_have_an_end() {
+fn jumps_land_in_the_right_places_and_theres_a_limit_on_them() {
     grade("B-I4 Capacity", |t| {
         let mut ring = ring(8, 4);
         // A member with more weight has more points, but adds only one jump.
@@ -278,7 +278,7 @@ fn a_released_key_makes_room() {
 }
 
 #[test]
-fn a_member_that_left_counts_no_more() {
+fn a_forgotten_members_keys_no_longer_count() {
     grade("B-I4 Capacity", |t| {
         for how in BOTH {
             let mut ring = ring(4, 2);
@@ -319,7 +319,7 @@ fn a_member_that_left_counts_no_more() {
 }
 
 #[test]
-fn who_is_not_allowed_is_no_bin() {
+fn a_member_that_isnt_allowed_gets_no_keys_and_isnt_counted() {
     grade("B-I4 Capacity", |t| {
         for how in BOTH {
             let mut ring = ring(6, 4);
@@ -403,7 +403,7 @@ fn a_removal_moves_few_keys() {
 }
 
 #[test]
-fn caps_of_a_known_number_of_keys_do_not_grow() {
+fn with_a_known_number_of_keys_the_caps_dont_grow() {
     grade("B-I4 Capacity", |t| {
         for how in BOTH {
             for epsilon in [0, 100, 500] {
@@ -437,7 +437,7 @@ fn caps_of_a_known_number_of_keys_do_not_grow() {
 }
 
 #[test]
-fn more_keys_than_were_expected_find_room_too() {
+fn theres_still_room_if_more_keys_arrive_than_expected() {
     grade("B-I4 Capacity", |t| {
         let (ring, all) = (ring(5, 2), webs(5));
         for how in BOTH {
@@ -462,7 +462,7 @@ fn bin(load: u64, weight: u32) -> Bin {
 }
 
 #[test]
-fn the_candidate_with_the_least_to_do_wins() {
+fn the_least_loaded_candidate_wins() {
     grade("B-I3 Balance", |t| {
         let bins: Vec<Bin> = [(3, 1), (2, 1), (5, 3), (0, 1), (8, 4), (8, 8), (5, 2), (1, 1)]
             .map(|(l, w)| bin(l, w))
@@ -539,7 +539,7 @@ fn fullest(count: usize, choices: u32, first: usize) -> u64 {
 }
 
 #[test]
-fn two_choices_keep_the_fullest_low() {
+fn with_two_choices_the_fullest_bin_has_few_balls() {
     grade("B-I3 Balance", |t| {
         // Each case is the number of choices, then the minimum and maximum load of the fullest bin.
         // We throw 4,096 balls into 4,096 bins, eight times.

@@ -110,7 +110,7 @@ fn a_confirmed_write_survives_a_crash_at_any_effect() {
 
 // ANCHOR: wall
 #[test]
-fn a_step_of_the_wall_clock_ends_no_lease() {
+fn a_wall_clock_jump_doesnt_end_a_lease() {
     grade("D-I1 Mutual exclusion", |test| {
         test.script(&fenced(), (), |world| {
             let got_it = gets_the_lock(world, A);

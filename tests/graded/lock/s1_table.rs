@@ -84,7 +84,7 @@ fn a_free_lock_is_granted_once() {
 }
 
 #[test]
-fn an_ended_lease_is_absent() {
+fn an_expired_lease_is_absent() {
     grade("D-I4 ReleaseLiveness", |t| {
         let (mut table, name) = held_by_a();
         let last = LocalTime::from_micros(1_099_999);
@@ -115,7 +115,7 @@ fn an_ended_lease_is_absent() {
 }
 
 #[test]
-fn only_its_owner_ends_a_lease() {
+fn only_the_owner_releases_a_lease() {
     grade("D-I3 Ownership", |t| {
         let (mut table, name) = held_by_a();
         let before = table.clone();
@@ -169,7 +169,7 @@ fn only_its_owner_ends_a_lease() {
 }
 
 #[test]
-fn only_its_owner_renews_a_lease() {
+fn only_the_owner_renews_a_lease() {
     grade("D-I3 Ownership", |t| {
         let (mut table, name) = held_by_a();
         let before = table.clone();
@@ -283,7 +283,7 @@ fn one_client_after_another() {
 }
 
 #[test]
-fn a_late_unlock_frees_nobody_elses_lock() {
+fn a_late_unlock_leaves_another_clients_lock_alone() {
     grade("D-I3 Ownership", |t| {
         t.script(&plain(&[A, B, C]), Ownership::default(), |w| {
             takes(w, A, FREE);
@@ -304,7 +304,7 @@ fn a_late_unlock_frees_nobody_elses_lock() {
 }
 
 #[test]
-fn an_unlock_is_one_step_of_the_server() {
+fn the_server_checks_the_owner_and_frees_the_lock_in_one_step() {
     grade("D-I3 Ownership", |t| {
         // The server's replies don't reach A until B holds the lock.
         t.script(&plain(&[A, B]), Ownership::default(), |w| {
@@ -322,7 +322,7 @@ fn an_unlock_is_one_step_of_the_server() {
 }
 
 #[test]
-fn a_dead_client_leaves_no_lock_for_ever() {
+fn a_crashed_clients_lock_becomes_free() {
     grade("D-I4 ReleaseLiveness", |t| {
         // Crash A after its first, second or third message.
         for sent in 1..=3 {
@@ -344,7 +344,7 @@ fn a_dead_client_leaves_no_lock_for_ever() {
 }
 
 #[test]
-fn many_runs_with_a_bad_network() {
+fn random_runs_with_a_bad_network() {
     grade("D-I1 ServiceMutex", |t| {
         let mut faults = Faults::network();
         (faults.crash, faults.pause, faults.late) = (0.01, 0.02, 0.1);
@@ -358,7 +358,7 @@ fn many_runs_with_a_bad_network() {
 }
 
 #[test]
-fn every_order_of_two_clients() {
+fn every_order_of_events_with_two_clients() {
     grade("D-I3 Ownership", |t| {
         let tick = ms(500);
         let two_ticks = || lock_for(tick * 2);
@@ -373,7 +373,7 @@ fn every_order_of_two_clients() {
 }
 
 #[test]
-fn a_lock_lasts_as_long_as_was_asked_for() {
+fn a_lock_lasts_for_the_requested_ttl() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&plain(&[A, B]), watched(), |w| {
             let first = w.op(A, lock_for(ms(1_500)));
@@ -387,7 +387,7 @@ fn a_lock_lasts_as_long_as_was_asked_for() {
 }
 
 #[test]
-fn a_lock_for_no_time_is_not_for_ever() {
+fn a_lock_with_a_ttl_of_0_ms_expires_right_away() {
     grade("D-I4 ReleaseLiveness", |t| {
         // A TTL of 0 can happen when an application asks for the time that it has left.
         t.script(&plain(&[A, B]), (), |w| {

@@ -21,7 +21,7 @@ use std::sync::Arc;
 const FIRST: &str = "00000000000000000000.log";
 
 #[test]
-fn a_batch_gets_its_place() {
+fn a_batch_gets_its_offset_and_leader_epoch() {
     grade("E-I4 Dense", |t| {
         for batch in sample() {
             for (offset, epoch) in [(0, 0), (42, 7), (1 << 40, 1 << 20)] {
@@ -43,7 +43,7 @@ fn a_batch_gets_its_place() {
 }
 
 #[test]
-fn batches_of_a_real_kafka() {
+fn batches_written_by_a_real_kafka_can_be_read() {
     grade("E-I8 CleanRecovery", |t| {
         let mut rest = SAMPLE;
         let mut records = 0;
@@ -66,7 +66,7 @@ fn batches_of_a_real_kafka() {
 }
 
 #[test]
-fn a_damaged_batch_is_none() {
+fn a_damaged_batch_is_rejected() {
     grade("E-I8 CleanRecovery", |t| {
         for batch in sample() {
             let bytes = batch.bytes();
@@ -110,7 +110,7 @@ fn crc32c(bytes: &[u8]) -> u32 {
 }
 
 #[test]
-fn an_offset_is_found() {
+fn the_index_finds_every_offset() {
     grade("E-I4 Dense", |t| {
         for len in 0..20u64 {
             // Entry n: offset 5n + 5 at position 100n + 100.
@@ -182,7 +182,7 @@ fn file_has(w: &mut Script<Cast>, file: &str, batches: &[Batch], when: &str) {
 }
 
 #[test]
-fn segments_roll() {
+fn a_full_segment_is_followed_by_a_new_one() {
     grade("E-I4 Dense", |t| {
         t.script(&small_segments(), (), |w| {
             append(w, 0, 20);
@@ -205,7 +205,7 @@ fn segments_roll() {
 }
 
 #[test]
-fn only_intact_batches_count() {
+fn recovery_keeps_only_intact_batches() {
     grade("E-I8 CleanRecovery", |t| {
         let batches = [batch(10, 1), batch(11, 2), batch(13, 1)];
         let bytes = joined(&batches);
@@ -245,7 +245,7 @@ fn found(t: &mut Test, scan: &Scan, wanted: (Vec<Batch>, u64, bool), when: &str)
 }
 
 #[test]
-fn a_torn_batch_is_cut() {
+fn a_half_written_batch_is_removed() {
     grade("E-I8 CleanRecovery", |t| {
         t.script(&alone(1), (), |w| {
             append(w, 0, 1);
@@ -260,7 +260,7 @@ fn a_torn_batch_is_cut() {
 }
 
 #[test]
-fn a_clean_stop_speaks_for_one_run() {
+fn a_clean_shutdown_doesnt_hide_a_later_crash() {
     grade("E-I8 CleanRecovery", |t| {
         t.script(&alone(1), (), |w| {
             append(w, 0, 1);
@@ -310,7 +310,7 @@ fn damage_stays_damage(t: &mut Test) {
 }
 
 #[test]
-fn nothing_is_committed_before_the_log() {
+fn the_high_watermark_is_never_before_the_start_of_the_log() {
     grade("E-I8 CleanRecovery", |t| {
         let mut files = Files::default();
         let segment = Arc::new(batch(11, 1).bytes().to_vec());
@@ -359,7 +359,7 @@ fn only_the_last_segment_can_be_torn() {
 }
 
 #[test]
-fn every_crash_of_an_append_and_a_start() {
+fn a_crash_at_every_point_of_an_append_or_a_startup() {
     grade("E-I8 CleanRecovery", |t| {
         let scene = alone(1).configured(|_, cfg| {
             if let CastConfig::Replica(cfg) = cfg {

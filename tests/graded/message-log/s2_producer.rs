@@ -24,7 +24,7 @@ fn send(value: &str) -> Op {
 }
 
 #[test]
-fn a_hash_names_a_partition() {
+fn every_hash_has_a_partition() {
     grade("E-I9 Partitioner", |t| {
         let spread = (0..1_000i32).map(|n| n.wrapping_mul(0x1e3f_29a7));
         for hash in [i32::MIN, i32::MIN + 1, -1, 0, 1, i32::MAX].into_iter().chain(spread) {
@@ -110,7 +110,7 @@ fn records_share_a_batch() {
 }
 
 #[test]
-fn a_batch_leaves_in_time() {
+fn a_batch_is_sent_on_time() {
     grade("E-I12 Progress", |t| {
         let two = batching(2, 1);
         let mut queue = Queue::default();
@@ -144,7 +144,7 @@ fn a_batch_leaves_in_time() {
 }
 
 #[test]
-fn failures_in_any_order() {
+fn batches_that_fail_in_any_order_are_retried_in_the_right_order() {
     grade("E-I11 SendOrder", |t| {
         let one = batching(1, 3);
         for order in [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]] {
@@ -187,7 +187,7 @@ fn one_producer_and_one_broker() {
 }
 
 #[test]
-fn a_retry_keeps_its_turn() {
+fn a_retried_batch_keeps_its_place() {
     grade("E-I11 SendOrder", |t| {
         t.script(&producing(2, 1, batching(1, 1)), SendOrder::default(), |w| {
             w.drop_next(PRODUCER, S1, 1);
@@ -206,7 +206,7 @@ fn a_retry_keeps_its_turn() {
 }
 
 #[test]
-fn a_topic_grows_under_a_producer() {
+fn a_topic_grows_while_a_producer_is_sending() {
     grade("E-I11 SendOrder", |t| {
         // `pay` moves from partition 1 to partition 2 when there are three.
         let scene = producing(2, 3, batching(1, 5)).configured(|_, cfg| {

@@ -216,7 +216,7 @@ fn describe_fetch(fetch: Option<(u32, u64)>) -> String {
     }
 }
 
-/// A case of [`who_is_in_sync`]:
+/// A case of [`which_replicas_are_in_sync`]:
 ///
 /// 1. Whether S2 is in sync now.
 /// 2. Its last fetch, as the arguments of [`fetched`].
@@ -226,7 +226,7 @@ fn describe_fetch(fetch: Option<(u32, u64)>) -> String {
 type Case = (bool, Option<(u32, u64, u64)>, u64, bool, &'static str);
 
 #[test]
-fn who_is_in_sync() {
+fn which_replicas_are_in_sync() {
     grade("E-I1 CommittedDurable", |t| {
         let cases: [Case; 15] = [
             (true, Some((4, 6, 1_000)), 500, true, "it has everything"),
@@ -295,7 +295,7 @@ fn who_is_in_sync() {
 }
 
 #[test]
-fn who_may_lead() {
+fn which_replicas_can_lead() {
     grade("E-I1 CommittedDurable", |t| {
         for isr in sets() {
             for elr in sets().filter(|elr| elr.is_disjoint(&isr)) {
@@ -328,7 +328,7 @@ fn who_may_lead() {
 }
 
 #[test]
-fn who_else_may_lead() {
+fn which_other_replicas_stay_eligible() {
     grade("E-I1 CommittedDurable", |t| {
         for min_insync in 1..=3 {
             for isr in sets() {
@@ -360,7 +360,7 @@ fn who_else_may_lead() {
 }
 
 #[test]
-fn whom_the_controller_believes() {
+fn which_proposals_the_controller_accepts() {
     grade("E-I1 CommittedDurable", |t| {
         let set = |all: &[Addr]| all.iter().copied().collect::<BTreeSet<_>>();
         let partition = led_by_s1(1, &set(&[S1, S3]));
@@ -495,7 +495,7 @@ fn the_last_replica_standing() {
 }
 
 #[test]
-fn nothing_is_read_below_the_minimum() {
+fn nothing_new_is_readable_while_too_few_replicas_are_in_sync() {
     grade("E-I3 NoUnread", |t| {
         t.script(&brokers(3, 2, &[S1, S2]), NoUnread::default(), |w| {
             start(w);
@@ -529,7 +529,7 @@ fn wait_for_proposal(w: &mut Script<Cast>) {
 }
 
 #[test]
-fn a_proposal_is_not_a_decision() {
+fn a_pending_proposal_doesnt_drop_a_replica() {
     grade("E-I1 CommittedDurable", |t| {
         t.script(&brokers(3, 1, &[S1, S2]), always(), |w| {
             start(w);
@@ -558,7 +558,7 @@ fn a_proposal_is_not_a_decision() {
 }
 
 #[test]
-fn an_old_fetch_proves_nothing() {
+fn a_fetch_from_an_earlier_leader_epoch_doesnt_count() {
     grade("E-I1 CommittedDurable", |t| {
         t.script(&brokers(3, 1, &ALL), always(), |w| {
             start(w);
@@ -628,7 +628,7 @@ fn a_late_proposal() {
 }
 
 #[test]
-fn every_order_of_a_shrinking_set() {
+fn every_order_of_events_while_a_replica_is_dropped() {
     grade("E-I1 CommittedDurable", |t| {
         // S1's session can expire at any moment.
         let scope = Scope::new()
@@ -662,7 +662,7 @@ fn producer(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
 }
 
 #[test]
-fn many_followers_come_and_go() {
+fn random_runs_with_failing_followers() {
     grade("E-I1 CommittedDurable", |t| {
         let mut faults = Faults::network();
         faults.crash = 0.04;

@@ -19,7 +19,7 @@ fn always() -> (Committed, LogMatching, NoUnread) {
 }
 
 #[test]
-fn a_message_of_one_leadership() {
+fn messages_from_another_leader_epoch_are_recognized() {
     grade("E-I2 LogMatching", |t| {
         let mut partition = Partition::new(ALL.to_vec(), 1, LeaderEpoch(4));
         for leader in [None, Some(S2)] {
@@ -68,7 +68,7 @@ fn starts(log: &[u32], start: u64) -> Vec<(LeaderEpoch, Offset)> {
 }
 
 #[test]
-fn an_epoch_begins_with_its_first_record() {
+fn an_epoch_starts_at_its_first_record() {
     grade("E-I2 LogMatching", |t| {
         for log in logs(5) {
             let mut epochs = Epochs::default();
@@ -163,7 +163,7 @@ fn common_prefix_len(a: &[u32], b: &[u32]) -> Option<u64> {
 }
 
 #[test]
-fn two_logs_find_where_they_part() {
+fn a_follower_finds_where_two_logs_diverge() {
     grade("E-I2 LogMatching", |t| {
         // With these logs, a follower has to ask up to four times.
         let long = [vec![1, 2, 4, 6], vec![1, 1, 3, 5, 7], vec![2, 4, 6], vec![1, 3, 5, 7]];
@@ -255,7 +255,7 @@ fn two_quick_elections() {
 }
 
 #[test]
-fn one_answer_is_not_always_enough() {
+fn one_response_isnt_always_enough() {
     grade("E-I2 LogMatching", |t| {
         let scene = with_logs(1, &[(S1, &[1, 2, 2]), (S2, &[1, 1, 3])]);
         t.script(&scene, (always(), Keeps(1)), |w| {
@@ -267,7 +267,7 @@ fn one_answer_is_not_always_enough() {
 }
 
 #[test]
-fn an_answer_of_another_leadership() {
+fn a_response_from_an_earlier_leader_epoch_is_dropped() {
     grade("E-I1 CommittedDurable", |t| {
         t.script(&brokers(4, 1, &[S1, S2]), always(), |w| {
             let has_records =
@@ -352,7 +352,7 @@ fn the_latest_offset_never_goes_back() {
 }
 
 #[test]
-fn every_order_around_a_new_epoch() {
+fn every_order_of_events_around_a_new_epoch() {
     grade("E-I1 CommittedDurable", |t| {
         let elections = [S1, S2].map(|broker| (CONTROLLER, Op::Elect(broker)));
         let scope = Scope::new().client(elections).only_timers(|_, _| false);
@@ -406,7 +406,7 @@ fn add_operator(scene: Scenario<Cast>) -> Scenario<Cast> {
 }
 
 #[test]
-fn many_elections_over_a_bad_network() {
+fn random_runs_with_elections_and_a_bad_network() {
     grade("E-I1 CommittedDurable", |t| {
         let mut faults = Faults::network();
         faults.crash = 0.03;

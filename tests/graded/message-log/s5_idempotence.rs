@@ -22,7 +22,7 @@ fn stamp(epoch: u16, sequence: u32) -> Stamp {
 }
 
 #[test]
-fn numbers_go_round() {
+fn sequence_numbers_wrap_around() {
     grade("E-I4 Dense", |t| {
         let max = Sequence::MAX.0;
         let table = [
@@ -52,7 +52,7 @@ fn arrives(table: &mut Producers, log: &mut Vec<u32>, stamp: Stamp, records: u32
 }
 
 #[test]
-fn new_again_or_out_of_order() {
+fn new_duplicate_or_out_of_order() {
     grade("E-I5 OnceAppend", |t| {
         let order = "a series of new batches, duplicates, gaps and epoch changes";
         let (mut table, mut log) = (Producers::default(), Vec::new());
@@ -102,7 +102,7 @@ fn every_order_of_four_batches(t: &mut Test, from: u32) {
 }
 
 #[test]
-fn the_last_batches_are_known() {
+fn the_broker_remembers_the_last_batches() {
     grade("E-I5 OnceAppend", |t| {
         let mut table = Producers::default();
         let batches = WINDOW as u32 + 3;
@@ -157,7 +157,7 @@ fn leaves(queue: &mut Queue) -> Option<(u64, Option<Stamp>)> {
 }
 
 #[test]
-fn a_batch_is_numbered_once() {
+fn a_batch_keeps_its_sequence_number() {
     grade("E-I4 Dense", |t| {
         let mut queue = queue_of(&[2, 3, 1]);
         let wanted = [(0, Some(stamp(0, 0))), (1, Some(stamp(0, 2))), (2, Some(stamp(0, 5)))];
@@ -174,7 +174,7 @@ fn a_batch_is_numbered_once() {
 }
 
 #[test]
-fn what_an_answer_says() {
+fn what_a_response_means_for_a_batch() {
     grade("E-I5 OnceAppend", |t| {
         let passing = [
             Refusal::NotLeader { leader: None },
@@ -266,7 +266,7 @@ fn batches_of_several_records() {
 }
 
 #[test]
-fn a_lost_answer_doubles_nothing() {
+fn a_lost_response_doesnt_duplicate_a_record() {
     grade("E-I5 OnceAppend", |t| {
         for restarts in [false, true] {
             t.script(&idempotent(ONE), Dense, |w| {
@@ -301,7 +301,7 @@ fn the_first_of_two_batches_is_lost() {
 }
 
 #[test]
-fn a_gap_is_no_new_beginning() {
+fn a_gap_doesnt_restart_the_numbering() {
     grade("E-I5 OnceAppend", |t| {
         t.script(&idempotent(ONE), Dense, |w| {
             w.hold(PRODUCER, S1);

@@ -160,7 +160,7 @@ fn all_are_told(t: &mut Test, answers: &[(Caller, GroupReply)], chosen: &MemberI
 }
 
 #[test]
-fn who_may_commit() {
+fn whose_commit_counts() {
     grade("E-I6 GroupFence", |t| {
         let (a, new) = (MemberId::from("a"), vec![(orders(0), Offset(5))]);
         for phase in [Phase::Joining, Phase::Syncing, Phase::Stable] {
@@ -243,7 +243,7 @@ fn what_may_be_committed() {
 }
 
 #[test]
-fn finish_then_join() {
+fn a_member_finishes_its_work_before_it_rejoins() {
     grade("E-I13 NoNeedlessRepeat", |t| {
         let next = |positions: &[[u64; 4]]| work(positions).before_join();
         let busy = "the application is still working on records that the next owner would repeat";
@@ -263,7 +263,7 @@ fn finish_then_join() {
 }
 
 #[test]
-fn busy_is_not_stuck() {
+fn a_busy_application_isnt_stuck() {
     grade("E-I12 Progress", |t| {
         let max_poll = ms(60_000);
         let beat = |positions: [u64; 4], since: u64| {
@@ -340,7 +340,7 @@ fn by_hand(scene: Scenario<Cast>) -> Scenario<Cast> {
 }
 
 #[test]
-fn a_zombie_commits_nothing() {
+fn a_member_that_was_replaced_cannot_commit() {
     grade("E-I6 GroupFence", |t| {
         t.script(&by_hand(consuming(&[A, B], 1)), always(), |w| {
             fill(w, S1, 10);
@@ -399,7 +399,7 @@ fn finished_work_is_not_repeated() {
 }
 
 #[test]
-fn a_long_batch_keeps_its_member() {
+fn a_member_stays_in_the_group_during_a_long_batch() {
     grade("E-I12 Progress", |t| {
         t.script(&consuming(&[A], 1), always(), |w| {
             fill(w, S1, 3);
@@ -418,7 +418,7 @@ fn a_long_batch_keeps_its_member() {
 }
 
 #[test]
-fn a_stuck_program_is_replaced() {
+fn a_stuck_application_is_replaced() {
     grade("E-I12 Progress", |t| {
         t.script(&consuming(&[A, B], 2), always(), |w| {
             consume(w, &[A, B], 0);

@@ -7,7 +7,7 @@ use sim::{Faults, grade, ms};
 use std::time::Duration;
 
 #[test]
-fn three_calls_are_in_flight_at_once() {
+fn three_calls_are_in_flight_at_the_same_time() {
     grade(COMPLETION, |t| {
         play(t, &one_client(config()), |w| {
             let calls = [1, 10, 100].map(|amount| add(w, A, amount));
@@ -43,7 +43,7 @@ fn replies_arrive_in_reverse_order() {
 }
 
 #[test]
-fn a_copy_of_a_reply_does_not_answer_the_next_call() {
+fn a_duplicate_reply_doesnt_answer_the_next_call() {
     grade(REPLY_FIDELITY, |t| {
         play(t, &one_client(config()), |w| {
             w.duplicate_next(SERVER, A, ms(30));
@@ -86,7 +86,7 @@ fn each_call_has_its_own_timeout() {
 }
 
 #[test]
-fn two_clients_do_not_share_their_ids() {
+fn two_clients_ids_dont_get_mixed_up() {
     grade(REPLY_FIDELITY, |t| {
         play(t, &two_clients(config()), |w| {
             for (client, amount) in [(A, 1), (B, 10), (B, 10), (B, 10), (A, 1)] {
@@ -216,7 +216,7 @@ fn finished_calls_are_forgotten() {
 /// Each of the first five messages is delivered, lost, or delayed until all calls have finished:
 /// 243 runs.
 #[test]
-fn every_fate_of_the_first_five_messages() {
+fn every_combination_of_faults_in_the_first_five_messages() {
     grade(AT_MOST_ONCE, |t| {
         for run in 0..3u32.pow(5) {
             play(t, &one_client(config()), |w| {

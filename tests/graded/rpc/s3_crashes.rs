@@ -20,7 +20,7 @@ fn the_counter_survives_a_crash() {
 }
 
 #[test]
-fn a_retry_after_a_crash_is_recognised() {
+fn a_retry_is_recognized_after_a_crash() {
     grade(AT_MOST_ONCE, |t| {
         play(t, &one_client(config()), |w| {
             w.drop_next(SERVER, A, 1);
@@ -66,7 +66,7 @@ fn the_server_crashes_between_any_two_effects() {
 }
 
 #[test]
-fn no_reply_leaves_before_a_slow_sync_ends() {
+fn a_reply_waits_for_a_slow_sync_to_finish() {
     grade(DURABILITY, |t| {
         play(t, &one_client(config()), |w| {
             w.slow_sync(SERVER);
@@ -93,7 +93,7 @@ fn a_restarted_client_uses_new_ids() {
 }
 
 #[test]
-fn the_ids_do_not_depend_on_the_wall_clock() {
+fn ids_dont_depend_on_the_wall_clock() {
     grade(REPLY_FIDELITY, |t| {
         play(t, &one_client(config()), |w| {
             let mut started = w.now();
@@ -171,7 +171,7 @@ fn a_call_without_a_reply_is_unknown() {
 }
 
 #[test]
-fn the_last_attempt_has_a_whole_timeout() {
+fn the_last_attempt_gets_a_full_timeout() {
     grade(COMPLETION, |t| {
         play(t, &one_client(three_attempts()), |w| {
             w.drop_next(A, SERVER, 2);
@@ -185,7 +185,7 @@ fn the_last_attempt_has_a_whole_timeout() {
 }
 
 #[test]
-fn a_call_that_was_given_up_is_forgotten() {
+fn a_call_is_forgotten_after_the_client_gives_up_on_it() {
     grade(BOUNDED_TABLE, |t| {
         play(t, &measured(one_client(three_attempts())), |w| {
             completes(w, A, 1);
@@ -204,7 +204,7 @@ fn a_call_that_was_given_up_is_forgotten() {
 }
 
 #[test]
-fn a_call_beyond_the_limit_fails_at_once() {
+fn a_call_over_the_limit_fails_right_away() {
     grade(COMPLETION, |t| {
         play(t, &one_client(Config { max_waiting: 2, ..config() }), |w| {
             let calls = [1, 10, 100].map(|amount| add(w, A, amount));

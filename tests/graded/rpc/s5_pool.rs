@@ -79,7 +79,7 @@ fn each_type_of_frame_is_parsed() {
 }
 
 #[test]
-fn a_part_of_a_frame_is_not_an_error() {
+fn an_incomplete_frame_isnt_an_error() {
     grade(CHUNK_INVARIANCE, |t| {
         for (bytes, _) in examples() {
             for part in (0..bytes.len()).map(|length| &bytes[..length]) {
@@ -91,7 +91,7 @@ fn a_part_of_a_frame_is_not_an_error() {
 }
 
 #[test]
-fn invalid_and_oversized_frames_are_refused() {
+fn invalid_and_oversized_frames_are_rejected() {
     grade(CHUNK_INVARIANCE, |t| {
         let line = |length: usize| format!("+{}\r\n", "x".repeat(length - 3)).into_bytes();
         let bulk = format!("${MAX_LEN}\r\n{}\r\n", "x".repeat(MAX_LEN)).into_bytes();
@@ -203,7 +203,7 @@ async fn expect_echo(t: &mut Test, pool: &Pool<FakeServer>, word: &str, after: &
 }
 
 #[test]
-fn a_connection_is_used_again() {
+fn a_connection_is_reused() {
     grade_async(BOUNDED_POOL, async |t| {
         let (pool, server) = pool(3);
         expect_echo(t, &pool, "alice", "the start").await;
@@ -220,7 +220,7 @@ fn a_connection_is_used_again() {
 }
 
 #[test]
-fn calls_beyond_the_size_of_the_pool_wait() {
+fn calls_wait_when_all_the_connections_are_busy() {
     grade_async(BOUNDED_POOL, async |t| {
         let (pool, server) = pool(2);
         let start = Instant::now();
@@ -267,7 +267,7 @@ fn an_error_closes_the_connection_and_frees_its_place() {
 }
 
 #[test]
-fn a_cancelled_call_does_not_leave_its_reply_to_the_next() {
+fn a_canceled_calls_reply_doesnt_reach_the_next_call() {
     grade_async(REPLY_FIDELITY, async |t| {
         for (delay, pause) in [("50", 100), ("50", 0), ("never", 0)] {
             let (pool, _) = pool(1);
@@ -280,7 +280,7 @@ fn a_cancelled_call_does_not_leave_its_reply_to_the_next() {
 }
 
 #[test]
-fn a_call_may_be_cancelled_at_every_await() {
+fn a_call_can_be_canceled_at_any_await() {
     grade_async(REPLY_FIDELITY, async |t| {
         for polls in 0..20 {
             let (pool, server) = pool(1);

@@ -32,7 +32,7 @@ pub fn each_group_serves_its_shards() {
 }
 
 #[test]
-pub fn a_retry_gets_the_first_answer() {
+pub fn a_retry_gets_the_same_response_as_the_first_attempt() {
     grade("StrictlySerializable", |t| {
         play(t, |run: &mut Run| {
             let (deposit, overdraft) = (add(id(0, 1), &[(0, 5)]), add(id(0, 2), &[(0, -200)]));
@@ -132,7 +132,7 @@ pub fn a_retry_follows_its_shard() {
 }
 
 #[test]
-pub fn late_copies_of_a_move_change_nothing() {
+pub fn late_duplicates_of_a_move_dont_change_anything() {
     grade("StrictlySerializable", |t| {
         for path in [&[B][..], &[B, C], &[B, A], &[B, A, B]] {
             play(t, |run: &mut Run| {
@@ -156,7 +156,7 @@ pub fn late_copies_of_a_move_change_nothing() {
 }
 
 #[test]
-pub fn a_late_confirmation_loses_no_shard() {
+pub fn a_late_confirmation_doesnt_lose_a_shard() {
     grade("Progress", |t| {
         play(t, |run: &mut Run| {
             let [a, b] = [A, B].map(|group| servers::<OnIdeal>(group)[0]);
@@ -173,7 +173,7 @@ pub fn a_late_confirmation_loses_no_shard() {
 }
 
 #[test]
-pub fn a_group_that_is_down_stops_only_what_needs_it() {
+pub fn a_group_that_is_down_only_blocks_the_operations_that_need_it() {
     grade("Independence", |t| {
         play(t, |run: &mut Run| {
             crash(run, C);

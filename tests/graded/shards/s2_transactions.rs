@@ -54,7 +54,7 @@ fn links() -> Vec<(Addr, Addr)> {
 }
 
 #[test]
-pub fn a_transfer_crosses_the_groups() {
+pub fn a_transfer_works_across_groups() {
     grade("StrictlySerializable", |t| {
         script(t, |run| {
             let transfer = add(id(0, 1), &[(0, -30), (1, 30)]);
@@ -70,7 +70,7 @@ pub fn a_transfer_crosses_the_groups() {
 }
 
 #[test]
-pub fn one_negative_balance_refuses_the_whole_transaction() {
+pub fn one_negative_balance_rejects_the_whole_transaction() {
     grade("StrictlySerializable", |t| {
         script(t, |run| {
             for (number, payer) in (1..).zip(0..3) {
@@ -111,7 +111,7 @@ pub fn two_transfers_do_not_deadlock() {
 }
 
 #[test]
-pub fn a_late_message_locks_nothing() {
+pub fn a_late_message_doesnt_lock_anything() {
     grade("Progress", |t| {
         script(t, |run| {
             links().into_iter().for_each(|(from, to)| run.duplicate_next(from, to, ms(500)));
@@ -158,7 +158,7 @@ fn repeat_after_crowd(run: &mut Run, count: u32) {
 }
 
 #[test]
-pub fn a_transaction_ends_without_its_client() {
+pub fn a_transaction_ends_even_if_its_client_disappears() {
     grade("Progress", |t| {
         // The network fails at each point of the transaction in turn.
         for moment in 0..6 {
@@ -179,7 +179,7 @@ pub fn a_transaction_ends_without_its_client() {
 }
 
 #[test]
-pub fn one_account_is_never_behind_the_other() {
+pub fn once_a_client_has_seen_a_transfer_no_later_operation_misses_it() {
     grade("StrictlySerializable", |t| {
         // The groups lose touch at each point of the transfer in turn.
         for moment in 0..8 {
@@ -281,7 +281,7 @@ fn overtake_at_the_sender(run: &mut Run, moment: u64, from: Group, to: Group) {
 }
 
 #[test]
-pub fn a_waiting_transaction_stops_only_its_accounts() {
+pub fn a_waiting_transaction_only_blocks_its_own_accounts() {
     grade("Independence", |t| {
         for (down, up) in [(C, 0), (A, 2)] {
             script(t, |run| {
@@ -348,7 +348,7 @@ pub fn transactions_work_under_faults() {
 }
 
 #[test]
-pub fn a_move_during_a_transaction_loses_nothing() {
+pub fn a_move_during_a_transaction_doesnt_lose_anything() {
     grade("StrictlySerializable", |t| {
         // Move each of the transfer's shards at each point of the transfer, and then switch off its
         // old owner.

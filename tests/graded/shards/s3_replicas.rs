@@ -169,7 +169,7 @@ pub fn the_leader_answers_and_a_follower_does_not() {
 }
 
 #[test]
-pub fn a_cut_off_leader_answers_no_read_and_no_write() {
+pub fn a_leader_that_is_cut_off_doesnt_serve_reads_or_writes() {
     grade("StrictlySerializable", |t| {
         script(t, None, |run| {
             count_up(run, A1, 1..=1);
@@ -215,7 +215,7 @@ pub fn a_cut_off_leader_answers_no_read_and_no_write() {
 }
 
 #[test]
-pub fn nothing_leaves_a_group_before_its_commit() {
+pub fn nothing_leaves_a_group_before_its_entry_is_committed() {
     grade("CommitFirst", |t| {
         script(t, None, |run| {
             count_up(run, A1, 1..=1);
@@ -255,7 +255,7 @@ pub fn nothing_leaves_a_group_before_its_commit() {
 }
 
 #[test]
-pub fn a_message_reaches_any_leader_through_its_log() {
+pub fn a_message_reaches_whichever_server_leads_and_goes_through_its_log() {
     grade("Progress", |t| {
         for (leader, lost) in [(B1, B2), (B2, B3), (B3, B1)] {
             script(t, None, |run| {
@@ -286,7 +286,7 @@ pub fn a_message_reaches_any_leader_through_its_log() {
 }
 
 #[test]
-pub fn each_leader_repeats_what_is_unconfirmed() {
+pub fn every_leader_resends_unconfirmed_messages() {
     grade("Progress", |t| {
         script(t, None, |run| {
             count_up(run, A1, 1..=1);
@@ -410,7 +410,7 @@ pub fn the_bank_works_on_raft() {
 }
 
 #[test]
-pub fn a_raft_group_that_is_down_stops_only_what_needs_it() {
+pub fn a_raft_group_that_is_down_only_blocks_the_operations_that_need_it() {
     grade("Independence", |t| {
         play(t, |run: &mut Script<OnRaft>| {
             expect(run, "a deposit", add(id(0, 1), &[(2, 5)]), balances(&[(2, 105)]));

@@ -90,7 +90,7 @@ fn an_account_has_one_writer() {
 }
 
 #[test]
-fn a_refused_statement_changes_nothing() {
+fn a_rejected_statement_doesnt_change_anything() {
     grade("F-I7 Resolve", |t| {
         let cases = [
             (Action::Add(-101), Refused::Overdrawn),
@@ -117,7 +117,7 @@ fn a_refused_statement_changes_nothing() {
 }
 
 #[test]
-fn a_vote_survives_a_crash_at_any_effect() {
+fn a_yes_vote_survives_a_crash_at_any_point() {
     grade("F-I5 WAL rule", |t| {
         for k in 0..=EFFECTS {
             t.script(&by_hand(&[A]), Promise::default(), |w| {
@@ -157,7 +157,7 @@ fn a_vote_survives_a_crash_at_any_effect() {
 }
 
 #[test]
-fn a_promise_keeps_its_locks() {
+fn a_prepared_transaction_keeps_its_locks() {
     grade("F-I6 HoldLocks", |t| {
         t.script(&by_hand(&[A]), Promise::default(), |w| {
             does(w, tx(1), 1, &[add(A, -10)]);
@@ -254,7 +254,7 @@ fn an_acknowledged_commit_survives() {
 }
 
 #[test]
-fn a_commit_without_prepare_is_whole_or_absent() {
+fn a_commit_without_a_prepare_is_all_or_nothing() {
     grade("F-I5 WAL rule", |t| {
         for k in 0..=EFFECTS {
             t.script(&by_hand(&[A]), (), |w| {
@@ -291,7 +291,7 @@ fn insists(w: &mut Script<Cast>, gid: Gid) {
 }
 
 #[test]
-fn a_checkpoint_loses_nothing_and_repeats_nothing() {
+fn a_checkpoint_doesnt_lose_or_repeat_anything() {
     grade("F-I5 WAL rule", |t| {
         let scene = configured(|cfg| cfg.log_limit = 0);
         for (at, k) in (0..3).flat_map(|at| (0..=EFFECTS).map(move |k| (at, k))) {
@@ -372,7 +372,7 @@ fn a_checkpoint_loses_nothing_and_repeats_nothing() {
 }
 
 #[test]
-fn a_no_leaves_nothing_behind() {
+fn a_full_bank_repeats_an_earlier_yes_and_a_no_frees_its_locks() {
     grade("F-I7 Resolve", |t| {
         t.script(&configured(|cfg| cfg.max_prepared = 1), Promise::default(), |w| {
             does(w, tx(1), 1, &[add(A, -10)]);
@@ -398,7 +398,7 @@ fn a_no_leaves_nothing_behind() {
 }
 
 #[test]
-fn a_torn_record_is_cut_off_and_a_damaged_one_stops_the_bank() {
+fn a_torn_record_is_removed_and_a_damaged_one_stops_the_bank() {
     grade("F-I5 WAL rule", |t| {
         for torn in [0, 1, 5, 9, 20, 40] {
             t.script(&by_hand(&[A]), (), |w| {
@@ -473,7 +473,7 @@ fn forces(w: &mut Script<Cast>, gid: Gid, request: Request, most: usize, what: &
 }
 
 #[test]
-fn a_participant_forces_few_writes() {
+fn a_participant_doesnt_sync_more_than_it_has_to() {
     grade("F-I5 WAL rule", |t| {
         t.script(&configured(|cfg| cfg.max_prepared = 1), (), |w| {
             let [commit, abort] = [Decision::Commit, Decision::Abort].map(Request::Finish);
@@ -556,7 +556,7 @@ fn mostly_committing(turn: &Turn<'_, Cast>) -> Op {
 }
 
 #[test]
-fn many_runs_with_crashes() {
+fn random_runs_with_crashes() {
     grade("F-I5 WAL rule", |t| {
         let mut faults = Faults::network();
         (faults.crash, faults.crash_in_handler, faults.slow_sync) = (0.05, 0.01, 0.05);
@@ -581,7 +581,7 @@ fn many_runs_with_crashes() {
 }
 
 #[test]
-fn every_crash_around_a_vote() {
+fn every_possible_crash_around_a_vote() {
     grade("F-I5 WAL rule", |t| {
         let request = |gid, request| (CLIENT, Op::Ask(A, Msg::Request(gid, request)));
         let budget =

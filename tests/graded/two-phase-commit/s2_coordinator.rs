@@ -55,7 +55,7 @@ fn a_transfer_is_committed_at_both_banks() {
 }
 
 #[test]
-fn a_refusal_aborts_at_all_banks() {
+fn a_rejected_statement_aborts_the_transaction_at_all_banks() {
     grade("F-I1 Agreement", |t| {
         t.script(&coordinated(2, &[A, B]), Agreement::default(), |w| {
             let refused = w.op(COORDINATOR, Op::Run(vec![add(A, 200), add(B, -200)]));
@@ -83,7 +83,7 @@ fn a_refusal_aborts_at_all_banks() {
 }
 
 #[test]
-fn one_no_is_enough() {
+fn one_no_vote_aborts_the_transaction() {
     grade("F-I3 Validity", |t| {
         let scene = coordinated(2, &[A, B]).configured(|bank, cfg| {
             if let (B, CastConfig::Participant(cfg)) = (bank, cfg) {
@@ -121,7 +121,7 @@ fn one_no_is_enough() {
 }
 
 #[test]
-fn every_participant_has_a_vote() {
+fn a_commit_needs_every_participants_vote() {
     grade("F-I3 Validity", |t| {
         t.script(&coordinated(2, &[A, B]), always(), |w| {
             succeeds(w, transfer(A, B, 10), "both banks can commit");
@@ -191,7 +191,7 @@ fn commits_with_client(w: &mut Script<Cast>) -> (OpId, Gid) {
 }
 
 #[test]
-fn a_missing_vote_is_a_no() {
+fn a_missing_vote_counts_as_a_no() {
     grade("F-I4 ClientTruth", |t| {
         t.script(&coordinated(2, &[A]), always(), |w| {
             let patience = CoordinatorConfig::of_stage(2).patience;
@@ -227,7 +227,7 @@ fn a_missing_vote_is_a_no() {
 }
 
 #[test]
-fn a_decision_is_on_the_disk_before_anybody_learns_it() {
+fn a_decision_is_durable_before_it_is_sent() {
     grade("F-I1 Agreement", |t| {
         for effect in 0..EFFECTS {
             t.script(&coordinated(2, &[A, B]), Agreement::default(), |w| {
@@ -253,7 +253,7 @@ fn a_decision_is_on_the_disk_before_anybody_learns_it() {
 }
 
 #[test]
-fn no_identifier_is_given_twice() {
+fn no_two_transactions_have_the_same_id() {
     grade("F-I1 Agreement", |t| {
         t.script(&coordinated(2, &[A, B]), Agreement::default(), |w| {
             let (first, gid) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
@@ -326,7 +326,7 @@ fn a_restart_reads_every_decision() {
 }
 
 #[test]
-fn a_reader_needs_no_decision() {
+fn a_participant_that_only_read_doesnt_need_the_decision() {
     grade("F-I3 Validity", |t| {
         t.script(&coordinated(2, &[A]), always(), |w| {
             let (id, gid) = commits_with_client(w);
@@ -404,7 +404,7 @@ fn a_commit_costs_few_messages_and_writes() {
 }
 
 #[test]
-fn many_runs_with_a_bad_network() {
+fn random_runs_with_a_bad_network() {
     const BANKS: &[Addr] = &[A, B, C];
     grade("F-I1 Agreement", |t| {
         let mut faults = Faults::network();
@@ -439,7 +439,7 @@ fn is_patience_timer(_: Addr, timer: &Timer) -> bool {
 }
 
 #[test]
-fn every_order_around_a_decision() {
+fn every_order_of_events_around_a_decision() {
     grade("F-I1 Agreement", |t| {
         t.script(&manual(coordinated(2, &[A, B])), always(), |w| {
             let gid = run_until_prepare_is_sent(w);
@@ -452,7 +452,7 @@ fn every_order_around_a_decision() {
 }
 
 #[test]
-fn every_order_around_a_second_start() {
+fn every_order_of_events_around_a_restart() {
     grade("F-I1 Agreement", |t| {
         t.script(&manual(coordinated(2, &[A, B])), always(), |w| {
             let (id, _) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);

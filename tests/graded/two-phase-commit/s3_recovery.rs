@@ -38,7 +38,7 @@ fn restarts_with_all(w: &mut Script<Cast>) {
 }
 
 #[test]
-fn a_commit_is_forgotten_when_all_know_it() {
+fn a_commit_is_forgotten_once_all_participants_know_about_it() {
     grade("F-I9 SafeForget", |t| {
         t.script(&coordinated(3, &[A, B]), Agreement::default(), |w| {
             succeeds(w, transfer(A, B, 10), "both banks can commit");
@@ -93,7 +93,7 @@ fn a_bank_in_doubt_waits_for_the_decision() {
 }
 
 #[test]
-fn an_unprepared_transaction_is_given_up() {
+fn a_transaction_without_a_vote_is_aborted_after_a_timeout() {
     grade("F-I7 Resolve", |t| {
         t.script(&coordinated(3, &[A, B]), always(), |w| {
             succeeds(w, transfer(A, B, 10), "both banks can commit");
@@ -126,7 +126,7 @@ fn an_unprepared_transaction_is_given_up() {
 }
 
 #[test]
-fn a_commit_is_remembered_until_the_last_acknowledgement() {
+fn a_commit_is_remembered_until_the_last_acknowledgment() {
     grade("F-I9 SafeForget", |t| {
         for restart_coordinator in [false, true] {
             t.script(&coordinated(3, &[A, B]), always(), |w| {
@@ -162,7 +162,7 @@ fn a_commit_is_remembered_until_the_last_acknowledgement() {
 }
 
 #[test]
-fn an_inquiry_is_no_decision() {
+fn an_inquiry_doesnt_decide_anything() {
     grade("F-I1 Agreement", |t| {
         t.script(&manual(coordinated(3, &[A, B])), always(), |w| {
             let (id, gid) = all_work(w, transfer(A, B, 10), B);
@@ -234,7 +234,7 @@ fn a_crashed_coordinator_presumes_abort() {
 }
 
 #[test]
-fn banks_help_each_other() {
+fn banks_tell_each_other_the_decision() {
     grade("F-I7 Resolve", |t| {
         t.script(&coordinated(3, &[A, B]), always(), |w| {
             let (id, _) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
@@ -286,7 +286,7 @@ fn banks_help_each_other() {
 }
 
 #[test]
-fn a_bank_says_only_what_it_knows() {
+fn a_bank_doesnt_guess_the_decision() {
     grade("F-I1 Agreement", |t| {
         t.script(&coordinated(3, &[A, B]), always(), |w| {
             let (_, gid) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
@@ -320,7 +320,7 @@ fn a_bank_says_only_what_it_knows() {
 }
 
 #[test]
-fn all_in_doubt_is_blocked() {
+fn without_the_coordinator_prepared_transactions_are_blocked() {
     grade("F-I6 HoldLocks", |t| {
         t.script(&coordinated(3, &[A, B]), always(), |w| {
             let (_, gid) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
@@ -426,7 +426,7 @@ fn a_late_client_is_told_the_truth() {
 }
 
 #[test]
-fn a_shorter_log_says_the_same() {
+fn a_shorter_log_contains_the_same_decisions() {
     grade("F-I9 SafeForget", |t| {
         let scene = coordinated(3, &[A, B]).configured(|_, cfg| {
             if let CastConfig::Coordinator(cfg) = cfg {
@@ -595,7 +595,7 @@ fn recoverable_faults() -> Faults<Cast> {
 }
 
 #[test]
-fn many_runs_with_crashes_of_all() {
+fn random_runs_in_which_any_node_can_crash() {
     const BANKS: &[Addr] = &[A, B, C];
     grade("F-I7 Resolve", |t| {
         let scene = wide(coordinated(3, BANKS));
@@ -613,7 +613,7 @@ fn many_runs_with_crashes_of_all() {
 const ONE_CRASH: Budget = Budget { crashes_in_handler: 1, fires: 1, ..Budget::NONE };
 
 #[test]
-fn every_order_around_a_crash() {
+fn every_order_of_events_around_a_crash() {
     grade("F-I1 Agreement", |t| {
         t.script(&manual(coordinated(3, &[A, B])), always(), |w| {
             succeeds(w, transfer(A, B, 1), "both banks can commit");

@@ -93,7 +93,7 @@ fn an_audit_reads_every_account_once() {
 }
 
 #[test]
-fn two_readers_run_at_once() {
+fn two_readers_can_run_at_the_same_time() {
     grade("F-I6 HoldLocks", |t| {
         t.script(&locking(), (), |w| {
             let read = [on(A, 0, Action::Share), on(A, 1, Action::Share)];
@@ -164,7 +164,7 @@ fn an_audit_during_the_second_phase() {
 }
 
 #[test]
-fn what_was_read_stays_until_the_end() {
+fn an_account_that_was_read_doesnt_change_until_the_reader_ends() {
     grade("F-I6 HoldLocks", |t| {
         t.script(&locking(), (), |w| {
             does(w, tx(1), 1, &[on(A, 0, Action::Share)]);
@@ -244,7 +244,7 @@ fn a_reader_that_also_writes_needs_the_decision() {
 }
 
 #[test]
-fn of_those_that_wait_for_each_other_one_gives_up() {
+fn when_two_transactions_deadlock_one_gives_up() {
     grade("F-I7 Resolve", |t| {
         let cases = [
             ("at two banks", [add(A, -10), add(B, 10)], [add(B, -10), add(A, 10)]),
@@ -286,7 +286,7 @@ fn of_those_that_wait_for_each_other_one_gives_up() {
 }
 
 #[test]
-fn the_oldest_is_never_refused() {
+fn the_oldest_transaction_never_gives_up() {
     grade("F-I7 Resolve", |t| {
         t.script(&locking(), (), |w| {
             let accounts = [(A, 0), (A, 1), (B, 0)];
@@ -334,7 +334,7 @@ fn the_oldest_is_never_refused() {
 }
 
 #[test]
-fn nobody_waits_because_others_keep_coming() {
+fn new_arrivals_cant_starve_a_waiting_transaction() {
     grade("F-I7 Resolve", |t| {
         t.script(&locking(), (), |w| {
             let read = work(1, &[on(A, 0, Action::Share)]);
@@ -405,7 +405,7 @@ fn a_refusal_wakes_others(w: &mut Script<Cast>) {
 }
 
 #[test]
-fn a_reader_forces_no_write() {
+fn a_read_only_transaction_doesnt_need_a_sync() {
     grade("F-I5 WAL rule", |t| {
         for banks in [&[A][..], &[A, B]] {
             t.script(&locking(), (), |w| {
@@ -460,7 +460,7 @@ fn add_client(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
 }
 
 #[test]
-fn many_transfers_and_audits() {
+fn random_runs_of_transfers_and_audits() {
     grade("F-I8 Conservation", |t| {
         let scene = ["first", "second", "third", "fourth"]
             .into_iter()
@@ -475,7 +475,7 @@ fn many_transfers_and_audits() {
 }
 
 #[test]
-fn every_order_of_a_transfer_and_an_audit() {
+fn every_order_of_events_in_a_transfer_and_an_audit() {
     grade("F-I8 Conservation", |t| {
         let reader = Op::Run(audit(&all_accounts(&[A, B])));
         let scope = Scope::new().client([(COORDINATOR, reader)]);

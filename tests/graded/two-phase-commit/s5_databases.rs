@@ -30,7 +30,7 @@ fn a_transfer_between_two_databases() {
 }
 
 #[test]
-fn a_name_belongs_to_one_driver() {
+fn a_driver_recognizes_its_own_transactions() {
     grade("F-I7 Resolve", |t| {
         let gid = |epoch, seq, at| Gid { epoch, seq, coordinator: Addr(at) };
         let gids =
@@ -139,7 +139,7 @@ fn vote_after(w: &mut Script<Cast>, n: u32, result: SqlResult) -> Option<Reply> 
 }
 
 #[test]
-fn what_cannot_be_prepared_is_a_no() {
+fn a_transaction_that_cant_be_prepared_gets_a_no_vote() {
     grade("F-I3 Validity", |t| {
         t.script(&driver_alone(), (), |w| {
             let error = |code: &str| SqlResult::Error(code.into());
@@ -182,7 +182,7 @@ fn decides(w: &mut Script<Cast>, gid: Gid, decision: Decision) {
 }
 
 #[test]
-fn a_broken_connection_is_no_vote() {
+fn a_driver_doesnt_vote_if_the_connection_breaks_during_the_prepare() {
     grade("F-I3 Validity", |t| {
         t.script(&driver_alone(), (), |w| {
             let vote = vote_after(w, 1, SqlResult::Tag("PREPARE TRANSACTION".into()));
@@ -262,7 +262,7 @@ fn expect_resolved(w: &mut Script<Cast>, servers: [Addr; 2], committed: bool, wh
 }
 
 #[test]
-fn killed_at_six_points() {
+fn the_coordinator_and_the_drivers_can_be_killed_at_any_moment() {
     grade("F-I7 Resolve", |t| {
         // B's database is slower, so trying every millisecond hits all six points: before the first
         // prepare, between the prepares, after the votes, after the decision, between the commits,
@@ -293,7 +293,7 @@ fn killed_at_six_points() {
 }
 
 #[test]
-fn a_late_prepare_is_found() {
+fn a_transaction_that_was_prepared_too_late_is_rolled_back() {
     grade("F-I7 Resolve", |t| {
         t.script(&over_databases(SERVERS), (), |w| {
             succeeds(w, transfer(A, B, 10), "both databases can prepare it");
@@ -338,7 +338,7 @@ fn a_late_prepare_is_found() {
 }
 
 #[test]
-fn two_databases_of_one_server() {
+fn two_databases_on_one_server() {
     grade("F-I7 Resolve", |t| {
         let servers = [SERVER_A, SERVER_A];
         t.script(&over_databases(servers), (), |w| {
@@ -372,7 +372,7 @@ fn two_databases_of_one_server() {
 }
 
 #[test]
-fn others_are_left_alone() {
+fn someone_elses_prepared_transactions_are_left_alone() {
     grade("F-I7 Resolve", |t| {
         t.script(&over_databases(SERVERS), (), |w| {
             let others = ["payroll-7".to_owned(), name_of("shop-2", A, tx(2))];
@@ -456,7 +456,7 @@ fn a_commit_may_be_carried_out_twice() {
 }
 
 #[test]
-fn not_every_error_is_an_end() {
+fn not_every_error_ends_a_transaction() {
     grade("F-I9 SafeForget", |t| {
         t.script(&driver_alone(), (), |w| {
             let error = |code: &str| SqlResult::Error(code.into());
@@ -499,7 +499,7 @@ fn not_every_error_is_an_end() {
 }
 
 #[test]
-fn many_runs_over_databases() {
+fn random_runs_over_two_databases() {
     const DRIVERS: &[Addr] = &[A, B];
     grade("F-I7 Resolve", |t| {
         let faults =

@@ -4,6 +4,7 @@
 //! `.lab/regressions/<lab>.json`.
 
 use crate::key::{FaultKey, KIT_VERSION, parse_keys};
+use sim_trace::renamed::current_name;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -130,6 +131,9 @@ fn read_all(lab: &str) -> Vec<Regression> {
             Ok(all) => found.extend(all.entries),
             Err(err) => eprintln!("{err}"),
         }
+    }
+    for entry in &mut found {
+        entry.test = current_name(lab, &entry.test);
     }
     found
 }

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn what_is_set_is_read() {
+fn a_stored_item_can_be_read() {
     grade("C-I5 Expiry", |t| {
         let mut store = small_store();
         t.check_eq(get(&mut store, "a", 1), None, "get a from an empty store");
@@ -21,7 +21,7 @@ fn what_is_set_is_read() {
 }
 
 #[test]
-fn at_its_expiry_an_item_is_gone() {
+fn an_item_cant_be_read_once_it_expires() {
     grade("C-I5 Expiry", |t| {
         let mut store = small_store();
         set(&mut store, "a", "short", until(20), 10);
@@ -51,7 +51,7 @@ fn at_its_expiry_an_item_is_gone() {
 }
 
 #[test]
-fn add_and_replace_ask_what_is_there() {
+fn add_and_replace_check_whether_the_item_exists() {
     grade("C-I4 CasAtomic", |t| {
         let mut store = small_store();
         let mut put =
@@ -72,7 +72,7 @@ fn add_and_replace_ask_what_is_there() {
 }
 
 #[test]
-fn to_append_keeps_flags_and_expiry() {
+fn append_and_prepend_keep_the_flags_and_the_expiry() {
     grade("C-I5 Expiry", |t| {
         for mode in [Mode::Append, Mode::Prepend] {
             let mut store = small_store();
@@ -91,7 +91,7 @@ fn to_append_keeps_flags_and_expiry() {
 type Change = dyn Fn(&mut Store);
 
 #[test]
-fn a_cas_stores_over_what_was_read_and_nothing_else() {
+fn a_compare_and_set_replaces_only_the_item_that_was_read() {
     grade("C-I4 CasAtomic", |t| {
         let changes: [(&str, &Change); 5] = [
             ("another client set it to the same value", &|s| {
@@ -168,7 +168,7 @@ fn increments(order: &[usize]) -> Option<String> {
 }
 
 #[test]
-fn no_increment_by_cas_is_lost() {
+fn increments_by_compare_and_set_are_never_lost() {
     grade("C-I4 CasAtomic", |t| {
         // Try every interleaving of three clients with two steps each. Those are the six-digit
         // numbers in base 3 in which each digit appears twice.
@@ -184,7 +184,7 @@ fn no_increment_by_cas_is_lost() {
 }
 
 #[test]
-fn after_a_set_that_fails_nothing_is_there() {
+fn after_a_failed_set_the_old_value_is_gone() {
     grade("C-I8 FailedSetUnlinks", |t| {
         let config = StoreConfig { memory: 10_000, item_max: 20_000, policy: PolicyKind::Refuse };
         let (large, larger) = ("x".repeat(15_000), "x".repeat(20_000));
@@ -209,7 +209,7 @@ fn after_a_set_that_fails_nothing_is_there() {
 }
 
 #[test]
-fn any_other_that_fails_changes_nothing() {
+fn other_failed_storage_commands_change_nothing() {
     grade("C-I8 FailedSetUnlinks", |t| {
         let (large, half) = ("x".repeat(100), "x".repeat(60));
         let mut store = small_store();
@@ -286,7 +286,7 @@ fn any_other_that_fails_changes_nothing() {
 }
 
 #[test]
-fn a_new_value_is_new_in_every_way() {
+fn a_new_value_resets_the_items_metadata() {
     grade("C-I5 Expiry", |t| {
         let mut store = small_store();
         let a = key("a");
@@ -342,7 +342,7 @@ fn each_mode_stores_a_new_value_or_changes_nothing(t: &mut Test) {
 }
 
 #[test]
-fn a_counter_counts_as_the_protocol_says() {
+fn counters_follow_the_protocol() {
     grade("C-I4 CasAtomic", |t| {
         let most = u64::MAX;
         let cases = [

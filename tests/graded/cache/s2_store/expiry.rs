@@ -18,7 +18,7 @@ fn a_time_to_live_counts_from_now() {
 }
 
 #[test]
-fn more_than_thirty_days_is_a_date() {
+fn an_exptime_of_more_than_30_days_is_a_date() {
     grade("C-I5 Expiry", |t| {
         let clock = at(1_000);
         t.check_eq(
@@ -55,7 +55,7 @@ fn more_than_thirty_days_is_a_date() {
 }
 
 #[test]
-fn any_number_is_an_expiry() {
+fn every_64_bit_exptime_is_valid() {
     grade("C-I5 Expiry", |t| {
         for exptime in [-1, -100, i64::from(i32::MIN), i64::MIN] {
             for now in [0, 1, 50, u32::MAX] {
@@ -79,7 +79,7 @@ fn any_number_is_an_expiry() {
 }
 
 #[test]
-fn a_touch_changes_the_expiry_alone() {
+fn touch_changes_only_the_expiry() {
     grade("C-I5 Expiry", |t| {
         let mut store = small_store();
         let a = key("a");
@@ -105,7 +105,7 @@ fn a_touch_changes_the_expiry_alone() {
 }
 
 #[test]
-fn a_flush_takes_all_that_is_there_at_its_tick() {
+fn a_flush_deletes_the_items_that_exist_at_its_tick() {
     grade("C-I5 Expiry", |t| {
         let mut store = small_store();
         for name in ["a", "b"] {
@@ -143,7 +143,7 @@ fn a_flush_takes_all_that_is_there_at_its_tick() {
 }
 
 #[test]
-fn a_flush_that_was_due_is_not_lost() {
+fn a_flush_that_is_due_is_carried_out() {
     grade("C-I5 Expiry", |t| {
         let mut store = small_store();
         set(&mut store, "a", "old", NEVER, 1);

@@ -22,7 +22,7 @@ const OPS: [Op; 15] = [
 ];
 
 #[test]
-fn every_history_of_four_steps_is_that_of_a_map() {
+fn every_sequence_of_four_steps_matches_a_simple_map() {
     grade("C-I4 CasAtomic", |t| {
         let a = key("a");
         for first in OPS.iter().filter(|op| **op != Op::Delete) {
@@ -48,7 +48,7 @@ fn every_history_of_four_steps_is_that_of_a_map() {
 }
 
 #[test]
-fn long_histories_of_three_keys_are_those_of_a_map() {
+fn long_sequences_with_three_keys_match_a_simple_map() {
     grade("C-I4 CasAtomic", |t| {
         let keys = ["a", "b", "a-longer-key"].map(key);
         for run in 0..200_u64 {

@@ -15,7 +15,7 @@ fn a_row_is_fetched_once() {
 }
 
 #[test]
-fn a_write_is_read_by_everybody() {
+fn after_a_write_every_frontend_reads_the_new_row() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&one_cache(&[A, B]), coherent(), |w| {
             reads(w, A, 0, "the row was never written");
@@ -28,7 +28,7 @@ fn a_write_is_read_by_everybody() {
 }
 
 #[test]
-fn a_late_fill_brings_nothing_back() {
+fn a_late_fill_doesnt_store_a_stale_value() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&one_cache(&[A, B]), coherent(), |w| {
             w.delay(DATABASE, A, ms(20));
@@ -42,7 +42,7 @@ fn a_late_fill_brings_nothing_back() {
 }
 
 #[test]
-fn nothing_is_deleted_before_it_is_committed() {
+fn a_row_is_committed_before_its_copy_is_deleted() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&one_cache(&[A, B]), coherent(), |w| {
             w.delay(B, DATABASE, ms(15));
@@ -56,7 +56,7 @@ fn nothing_is_deleted_before_it_is_committed() {
 }
 
 #[test]
-fn a_write_is_done_when_no_old_copy_is_left() {
+fn a_write_is_only_confirmed_after_the_deletion() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&one_cache(&[A, B]), coherent(), |w| {
             reads(w, A, 0, "the row was never written");
@@ -72,7 +72,7 @@ fn a_write_is_done_when_no_old_copy_is_left() {
 }
 
 #[test]
-fn a_write_relies_on_no_other() {
+fn a_write_is_only_confirmed_after_its_own_commit() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&one_cache(&[A, B]), coherent(), |w| {
             reads(w, A, 0, "the row was never written");
@@ -92,7 +92,7 @@ fn a_write_relies_on_no_other() {
 }
 
 #[test]
-fn each_write_has_a_delete_of_its_own() {
+fn each_write_has_its_own_deletion() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&one_cache(&[A, B]), coherent(), |w| {
             reads(w, A, 0, "the row was never written");
@@ -112,7 +112,7 @@ fn each_write_has_a_delete_of_its_own() {
 }
 
 #[test]
-fn a_reader_joins_no_fetch_from_before_a_write() {
+fn a_reader_doesnt_join_a_fetch_from_before_a_write() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&one_cache(&[A]), coherent(), |w| {
             w.hold(DATABASE, A);
@@ -141,7 +141,7 @@ fn a_reader_joins_no_fetch_from_before_a_write() {
 }
 
 #[test]
-fn those_who_wait_do_not_fetch() {
+fn readers_without_a_token_do_not_fetch() {
     grade("C-I3 HerdBound", |t| {
         t.script(&one_cache(&[A, B, C]), (), |w| {
             w.delay(DATABASE, A, ms(20));
@@ -157,7 +157,7 @@ fn those_who_wait_do_not_fetch() {
 }
 
 #[test]
-fn fifty_readers_cost_one_fetch() {
+fn fifty_readers_cause_one_fetch() {
     grade("C-I3 HerdBound", |t| {
         let frontends: Vec<Addr> = (101..=150).map(Addr).collect();
         t.script(&one_cache(&frontends), HerdBound::new(INTERVAL), |w| {
@@ -176,7 +176,7 @@ fn fifty_readers_cost_one_fetch() {
 }
 
 #[test]
-fn a_dead_holder_holds_nobody_up_for_long() {
+fn a_crashed_token_holder_delays_other_readers_only_briefly() {
     grade("C-I3 HerdBound", |t| {
         t.script(&one_cache(&[A, B]), HerdBound::new(INTERVAL), |w| {
             w.hold(DATABASE, A);
@@ -191,7 +191,7 @@ fn a_dead_holder_holds_nobody_up_for_long() {
 }
 
 #[test]
-fn whom_an_old_copy_will_do_does_not_wait() {
+fn a_reader_that_accepts_a_stale_value_doesnt_wait() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&one_cache(&[A, B]), coherent(), |w| {
             reads(w, A, 0, "the row was never written");
@@ -216,7 +216,7 @@ fn whom_an_old_copy_will_do_does_not_wait() {
 }
 
 #[test]
-fn a_token_of_an_earlier_life_is_dead() {
+fn tokens_from_before_a_restart_are_invalid() {
     grade("C-I2 LeaseGate", |t| {
         t.script(&one_cache(&[A, B]), LeaseGate::default(), |w| {
             w.delay(DATABASE, A, ms(30));

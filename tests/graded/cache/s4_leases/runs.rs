@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn every_order_of_two_readers_and_a_writer() {
+fn every_order_of_events_with_two_readers_and_a_writer() {
     grade("C-I1 QuiescentCoherence", |t| {
         let scene = patient(one_cache(&[A, B, C]));
         let scope = Scope::new()
@@ -30,7 +30,7 @@ fn every_order_of_two_readers_and_a_writer() {
 }
 
 #[test]
-fn many_runs_with_a_bad_network() {
+fn random_runs_with_a_bad_network() {
     grade("C-I1 QuiescentCoherence", |t| {
         // A frontend that crashes during a write can leave a stale copy in the cache. Stage 5
         // solves this.

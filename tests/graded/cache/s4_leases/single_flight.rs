@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_leased_read_fetches_and_fills() {
+fn read_through_fetches_the_row_and_fills_the_cache() {
     grade("C-I3 HerdBound", |t| {
         Clockwork::run(|clock| {
             let (cache, key, loads) = (NearCache::new(leases()), key(), Loads::default());
@@ -59,7 +59,7 @@ fn a_leased_read_fetches_and_fills() {
 }
 
 #[test]
-fn a_leased_read_needs_no_luck() {
+fn read_through_copes_with_dropped_readers_and_rejected_fills() {
     grade("C-I3 HerdBound", |t| {
         Clockwork::run(|clock| {
             let (cache, key, loads) = (NearCache::new(leases()), key(), Loads::default());
@@ -153,7 +153,7 @@ fn a_task_asks_again_after_each_pause(t: &mut Test) {
 }
 
 #[test]
-fn many_tasks_load_once() {
+fn many_tasks_share_one_load() {
     grade("C-I3 HerdBound", |t| {
         Clockwork::run(|clock| {
             let (flight, loads) = (SingleFlight::new(ms(100)), Loads::default());
@@ -200,7 +200,7 @@ fn many_tasks_load_once() {
 }
 
 #[test]
-fn who_waits_neither_loads_nor_gives_up_early() {
+fn a_waiting_task_doesnt_load_or_give_up_early() {
     grade("C-I3 HerdBound", |t| {
         Clockwork::run(|clock| {
             let (flight, loads, key) = (SingleFlight::new(ms(100)), Loads::default(), key());
@@ -256,7 +256,7 @@ fn a_waiting_task_leaves_unnoticed(t: &mut Test) {
 }
 
 #[test]
-fn who_comes_after_a_change_needs_a_new_load() {
+fn after_a_change_a_new_task_needs_a_new_load() {
     grade("C-I1 QuiescentCoherence", |t| {
         Clockwork::run(|clock| {
             let (flight, loads, key) = (SingleFlight::new(ms(100)), Loads::default(), key());
@@ -314,7 +314,7 @@ fn the_end_of_an_old_leader_leaves_the_new_flight_alone(t: &mut Test) {
 }
 
 #[test]
-fn a_dropped_leader_leaves_nobody_waiting() {
+fn a_dropped_leader_doesnt_block_the_other_tasks() {
     grade("C-I3 HerdBound", |t| {
         Clockwork::run(|clock| {
             let (flight, loads, key) = (SingleFlight::new(ms(100)), Loads::default(), key());
@@ -359,7 +359,7 @@ fn a_dropped_leader_leaves_nobody_waiting() {
 }
 
 #[test]
-fn a_load_that_panics_is_told_to_all() {
+fn all_waiting_tasks_find_out_about_a_panic() {
     grade("C-I3 HerdBound", |t| {
         Clockwork::run(|clock| {
             let (flight, loads, key) = (SingleFlight::new(ms(100)), Loads::default(), key());
@@ -386,7 +386,7 @@ fn a_load_that_panics_is_told_to_all() {
 }
 
 #[test]
-fn nobody_waits_beyond_its_patience() {
+fn a_task_never_waits_past_its_timeout() {
     grade("C-I3 HerdBound", |t| {
         Clockwork::run(|clock| {
             let (flight, loads, key) = (SingleFlight::new(ms(100)), Loads::default(), key());

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_miss_gives_one_token() {
+fn a_key_gets_one_token_per_interval() {
     grade("C-I3 HerdBound", |t| {
         let mut leases = empty();
         let first = leases.get(at(100), &key());
@@ -46,7 +46,7 @@ fn a_miss_gives_one_token() {
 }
 
 #[test]
-fn what_is_filled_in_is_a_hit() {
+fn after_a_fill_a_read_is_a_hit() {
     grade("C-I2 LeaseGate", |t| {
         let mut leases = empty();
         let Some(right) = token(leases.get(at(100), &key())) else {
@@ -72,7 +72,7 @@ fn what_is_filled_in_is_a_hit() {
 }
 
 #[test]
-fn only_a_live_token_fills() {
+fn only_a_valid_token_can_fill() {
     grade("C-I2 LeaseGate", |t| {
         let mut leases = empty();
         let mut take = |now, key| token(leases.get(at(now), &key_of(key))).unwrap_or(Token(0));
@@ -111,7 +111,7 @@ fn only_a_live_token_fills() {
 }
 
 #[test]
-fn a_delete_ends_copies_and_tokens() {
+fn a_deletion_invalidates_the_copy_and_the_token() {
     grade("C-I2 LeaseGate", |t| {
         let mut leases = empty();
         leases.delete(at(50), &key());
@@ -147,7 +147,7 @@ fn a_delete_ends_copies_and_tokens() {
 }
 
 #[test]
-fn a_deleted_copy_is_kept_for_a_while() {
+fn a_deleted_copy_is_kept_as_stale_for_a_while() {
     grade("C-I1 QuiescentCoherence", |t| {
         let mut leases = empty();
         let first = token(leases.get(at(100), &key())).unwrap_or(Token(0));
@@ -234,7 +234,7 @@ fn a_rejected_fill_changes_nothing(t: &mut Test) {
 }
 
 #[test]
-fn no_old_copy_becomes_the_new_row() {
+fn a_stale_value_is_never_returned_as_the_current_row() {
     grade("C-I1 QuiescentCoherence", |t| {
         // Each reader that gets a token crashes before it has fetched the row.
         let mut copies = empty();

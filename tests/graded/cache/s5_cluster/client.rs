@@ -4,7 +4,7 @@
 use super::*;
 
 #[test]
-fn each_row_has_its_server() {
+fn the_ring_assigns_each_row_to_a_server() {
     grade("C-I3 HerdBound", |t| {
         t.script(&cluster("Two clients share two servers"), judged(), |w| {
             w.run_for(SOON);
@@ -34,7 +34,7 @@ fn each_row_has_its_server() {
 }
 
 #[test]
-fn a_row_goes_to_the_server_whose_token_it_was() {
+fn a_row_is_stored_on_the_server_that_handed_out_the_token() {
     grade("C-I3 HerdBound", |t| {
         t.script(
             &cluster("A server does not answer while its row is being fetched"),
@@ -60,7 +60,7 @@ fn a_row_goes_to_the_server_whose_token_it_was() {
 }
 
 #[test]
-fn a_program_reads_what_it_has_written() {
+fn an_application_reads_its_own_write() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&cluster("A write and a read"), judged(), |w| {
             w.run_for(SOON);
@@ -96,7 +96,7 @@ fn a_program_reads_what_it_has_written() {
 }
 
 #[test]
-fn who_waits_for_another_fetches_nothing() {
+fn a_client_without_a_token_doesnt_fetch() {
     grade("C-I3 HerdBound", |t| {
         t.script(&cluster("Two clients need one row"), judged(), |w| {
             w.run_for(SOON);
@@ -132,7 +132,7 @@ fn who_waits_for_another_fetches_nothing() {
 }
 
 #[test]
-fn a_dead_server_is_no_error() {
+fn a_crashed_server_doesnt_cause_an_error() {
     grade("C-I3 HerdBound", |t| {
         t.script(&cluster("A server is down, and the gutter replaces it"), judged(), |w| {
             w.run_for(SOON);
@@ -164,7 +164,7 @@ fn a_dead_server_is_no_error() {
 }
 
 #[test]
-fn only_the_rows_of_a_dead_server_go_elsewhere() {
+fn only_a_crashed_servers_rows_move() {
     grade("C-I3 HerdBound", |t| {
         let scene = followed("A server is down, and there is no gutter", &[LEFT, RIGHT]);
         t.script(&with_client_of(scene, A, &[LEFT, RIGHT], &[]), judged(), |w| {
@@ -194,7 +194,7 @@ fn only_the_rows_of_a_dead_server_go_elsewhere() {
 }
 
 #[test]
-fn each_row_has_its_stand_in() {
+fn the_gutters_ring_assigns_each_row_to_a_server() {
     grade("C-I3 HerdBound", |t| {
         let scene = followed("Two servers replace a third one", &SERVERS);
         let scene = with_client_of(scene, A, &[LEFT], &[RIGHT, GUTTER]);
@@ -245,7 +245,7 @@ fn each_row_has_its_stand_in() {
 }
 
 #[test]
-fn who_is_behind_has_a_stand_in() {
+fn the_gutter_replaces_a_server_cut_off_from_the_database() {
     grade("C-I3 HerdBound", |t| {
         let title = "A server has just started, and cannot reach the database";
         t.script(&cluster(title), judged(), |w| {
@@ -307,7 +307,7 @@ fn without_a_stale_copy_every_reader_uses_the_gutter(t: &mut Test) {
 }
 
 #[test]
-fn who_was_out_is_asked_again() {
+fn a_server_that_was_out_is_used_again() {
     grade("C-I3 HerdBound", |t| {
         t.script(&cluster("A server comes back"), judged(), |w| {
             w.run_for(SOON);
@@ -324,7 +324,7 @@ fn who_was_out_is_asked_again() {
 }
 
 #[test]
-fn without_a_server_there_is_the_database() {
+fn without_a_cache_server_clients_use_the_database() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&cluster("Only the database is running"), judged(), |w| {
             w.run_for(SOON);
@@ -355,7 +355,7 @@ fn without_a_server_there_is_the_database() {
 }
 
 #[test]
-fn an_old_copy_for_those_whom_it_will_do() {
+fn a_server_cut_off_from_the_database_can_serve_stale_copies() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&cluster("No server reaches the database"), judged(), |w| {
             w.run_for(SOON);
@@ -394,7 +394,7 @@ fn an_old_copy_for_those_whom_it_will_do() {
 }
 
 #[test]
-fn what_was_deleted_is_an_old_copy_too() {
+fn a_deleted_copy_can_be_served_as_stale() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&cluster("A server is behind, and its copy was deleted"), judged(), |w| {
             w.run_for(SOON);
@@ -443,7 +443,7 @@ fn the_last_copy_has_no_age_limit(t: &mut Test) {
 }
 
 #[test]
-fn who_can_live_with_an_old_copy_need_not_wait() {
+fn a_client_that_accepts_a_stale_value_doesnt_wait() {
     grade("C-I3 HerdBound", |t| {
         t.script(&cluster("A row changes, and the database is slow"), judged(), |w| {
             w.run_for(SOON);
@@ -472,7 +472,7 @@ fn who_can_live_with_an_old_copy_need_not_wait() {
 }
 
 #[test]
-fn without_an_old_copy_everybody_waits() {
+fn without_a_stale_copy_every_client_waits() {
     grade("C-I3 HerdBound", |t| {
         t.script(&cluster("A new row, and the database is slow"), judged(), |w| {
             w.run_for(SOON);
@@ -493,7 +493,7 @@ fn without_an_old_copy_everybody_waits() {
 }
 
 #[test]
-fn a_write_needs_no_server() {
+fn a_write_succeeds_without_a_cache_server() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&cluster("A write while its server does not answer"), judged(), |w| {
             w.run_for(SOON);
@@ -524,7 +524,7 @@ fn a_write_needs_no_server() {
 }
 
 #[test]
-fn a_program_reads_its_write_at_the_stand_in() {
+fn an_application_reads_its_own_write_from_the_gutter() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&cluster("A write while a server is down"), judged(), |w| {
             w.run_for(SOON);
@@ -562,7 +562,7 @@ fn a_write_waits_for_the_stand_in(t: &mut Test) {
 }
 
 #[test]
-fn a_stand_in_hears_of_it_too() {
+fn the_gutter_follows_the_log_too() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&cluster("A server is out, comes back, and is out again"), judged(), |w| {
             w.run_for(SOON);

@@ -4,7 +4,7 @@
 use super::*;
 
 #[test]
-fn a_page_has_what_was_written_since() {
+fn a_page_contains_the_commits_since_a_position() {
     grade("C-I1 QuiescentCoherence", |t| {
         let log = log_of(&["a", "b", "a", "c", "d"], 8);
         let from = |from| Some(Position(from));
@@ -33,7 +33,7 @@ fn a_page_has_what_was_written_since() {
 }
 
 #[test]
-fn a_page_says_where_it_begins() {
+fn a_page_says_where_it_starts() {
     grade("C-I1 QuiescentCoherence", |t| {
         let log = log_of(&["a", "b", "c", "d", "e", "f"], 4);
         let oldest = page(2, &["c", "d"], 6);
@@ -61,7 +61,7 @@ fn a_page_says_where_it_begins() {
 }
 
 #[test]
-fn a_server_hears_what_others_have_written() {
+fn a_server_learns_about_writes_from_the_log() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&strangers("A row changes, and the server gets no deletion"), judged(), |w| {
             w.run_for(SOON);
@@ -81,7 +81,7 @@ fn a_server_hears_what_others_have_written() {
 }
 
 #[test]
-fn what_was_fetched_before_the_write_fills_nothing() {
+fn a_row_fetched_before_a_write_isnt_stored() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(
             &strangers("A row changes while its copy is on the way to the cache"),
@@ -107,7 +107,7 @@ fn what_was_fetched_before_the_write_fills_nothing() {
 }
 
 #[test]
-fn what_was_fetched_between_two_writes_fills_nothing() {
+fn a_row_fetched_between_two_writes_isnt_stored() {
     grade("C-I1 QuiescentCoherence", |t| {
         let title = "A row changes twice, and a copy from in between is on the way to the cache";
         t.script(&strangers(title), judged(), |w| {
@@ -135,7 +135,7 @@ fn what_was_fetched_between_two_writes_fills_nothing() {
 }
 
 #[test]
-fn a_server_at_the_end_looks_again_every_50_ms() {
+fn at_the_end_of_the_log_a_server_asks_again_every_50_ms() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&strangers("Nothing is written for half a second"), judged(), |w| {
             w.run_for(SOON);
@@ -156,7 +156,7 @@ fn a_server_at_the_end_looks_again_every_50_ms() {
 }
 
 #[test]
-fn a_long_log_is_read_to_its_end() {
+fn a_server_reads_a_long_log_to_the_end() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&strangers("A server was cut off for three commits"), judged(), |w| {
             w.run_for(SOON);
@@ -182,7 +182,7 @@ fn a_long_log_is_read_to_its_end() {
 }
 
 #[test]
-fn who_has_no_copies_reads_on_all_the_same() {
+fn a_server_without_copies_follows_the_log_too() {
     grade("C-I1 QuiescentCoherence", |t| {
         let title = "A server without copies was cut off, and a copy is on the way to it";
         t.script(&strangers(title), judged(), |w| {
@@ -209,7 +209,7 @@ fn who_has_no_copies_reads_on_all_the_same() {
 }
 
 #[test]
-fn whoever_missed_a_part_forgets_everything() {
+fn after_a_gap_in_the_log_a_server_deletes_all_copies() {
     grade("C-I1 QuiescentCoherence", |t| {
         let scene = strangers("A server was cut off for longer than the log is kept");
         t.script(&keeping(scene, 2), judged(), |w| {
@@ -236,7 +236,7 @@ fn whoever_missed_a_part_forgets_everything() {
 }
 
 #[test]
-fn whoever_missed_a_part_trusts_no_token() {
+fn after_a_gap_in_the_log_earlier_tokens_are_invalid() {
     grade("C-I1 QuiescentCoherence", |t| {
         let scene = strangers("A server was cut off, and a stale copy is on the way to it");
         t.script(&keeping(scene, 2), judged(), |w| {
@@ -263,7 +263,7 @@ fn whoever_missed_a_part_trusts_no_token() {
 }
 
 #[test]
-fn whoever_missed_a_part_misses_nothing_more() {
+fn a_server_that_missed_part_of_the_log_sees_all_later_writes() {
     grade("C-I1 QuiescentCoherence", |t| {
         let title = "A server has missed commits, and then the row is fetched and written";
         t.script(&keeping(strangers(title), 2), judged(), |w| {
@@ -294,7 +294,7 @@ fn whoever_missed_a_part_misses_nothing_more() {
 }
 
 #[test]
-fn who_hears_nothing_hands_out_nothing() {
+fn a_server_cut_off_from_the_database_stops_serving_copies() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&strangers("A server cannot reach the database"), judged(), |w| {
             w.run_for(SOON);
@@ -328,7 +328,7 @@ fn who_hears_nothing_hands_out_nothing() {
 }
 
 #[test]
-fn who_hears_nothing_still_does_as_it_is_told() {
+fn a_server_cut_off_from_the_database_still_deletes_copies() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&cluster("A server is behind, and gets a deletion"), judged(), |w| {
             w.run_for(SOON);
@@ -354,7 +354,7 @@ fn who_hears_nothing_still_does_as_it_is_told() {
 }
 
 #[test]
-fn who_is_behind_gives_no_token() {
+fn a_server_cut_off_from_the_database_stops_handing_out_tokens() {
     grade("C-I3 HerdBound", |t| {
         let title = "A server is behind, and a copy is on the way to it";
         t.script(&cluster(title), judged(), |w| {
@@ -378,7 +378,7 @@ fn who_is_behind_gives_no_token() {
 }
 
 #[test]
-fn who_is_still_reading_hands_out_nothing() {
+fn a_server_thats_still_catching_up_doesnt_serve_copies() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&strangers("A server catches up, page by page"), judged(), |w| {
             w.run_for(SOON);
@@ -409,7 +409,7 @@ fn who_is_still_reading_hands_out_nothing() {
 }
 
 #[test]
-fn another_log_is_no_log() {
+fn a_server_that_finds_a_different_log_starts_over() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&strangers("The database loses all its data"), (), |w| {
             w.run_for(SOON);
@@ -454,7 +454,7 @@ fn another_log_is_no_log() {
 }
 
 #[test]
-fn another_log_may_become_as_long() {
+fn a_new_log_can_grow_as_long_as_the_old_one() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&strangers("The new log becomes as long as the old one was"), (), |w| {
             w.run_for(SOON);
@@ -476,7 +476,7 @@ fn another_log_may_become_as_long() {
 }
 
 #[test]
-fn an_answer_is_as_old_as_its_question() {
+fn a_page_is_as_old_as_the_request_for_it() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&unhurried("The database's answer is slow"), judged(), |w| {
             w.run_for(SOON);
@@ -504,7 +504,7 @@ fn an_answer_is_as_old_as_its_question() {
 }
 
 #[test]
-fn a_question_may_be_older_than_a_copy() {
+fn a_page_can_invalidate_a_copy_thats_newer_than_the_request() {
     grade("C-I1 QuiescentCoherence", |t| {
         let title = "A row is fetched and written while a question is on its way";
         t.script(&unhurried(title), judged(), |w| {
@@ -542,7 +542,7 @@ fn a_question_may_be_older_than_a_copy() {
 }
 
 #[test]
-fn who_was_away_forgets_no_more_than_it_must() {
+fn a_server_that_was_away_keeps_the_copies_that_are_still_valid() {
     grade("C-I3 HerdBound", |t| {
         t.script(&strangers("A server was cut off, and two rows were written"), judged(), |w| {
             w.run_for(SOON);
@@ -589,7 +589,7 @@ fn who_was_away_forgets_no_more_than_it_must() {
 }
 
 #[test]
-fn who_keeps_up_always_answers() {
+fn a_server_that_keeps_up_with_the_log_always_serves_its_copies() {
     grade("C-I3 HerdBound", |t| {
         // More than a page of rows is written every 50 ms, and there's a new commit while each
         // response is in flight.

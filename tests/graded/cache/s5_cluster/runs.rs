@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn many_runs_of_servers_that_come_and_go() {
+fn random_runs_with_servers_that_fail_and_come_back() {
     grade("C-I1 QuiescentCoherence", |t| {
         let is_server = |view: &View| matches!(view, View::Follower(_));
         let is_database = |view: &View| matches!(view, View::Database(_));

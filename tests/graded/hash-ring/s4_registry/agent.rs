@@ -4,7 +4,7 @@
 use super::*;
 
 #[test]
-fn what_was_deregistered_stays_so() {
+fn a_deregistered_instance_does_not_come_back() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&on_a_machine(), RegistryTruth::of(REGISTRY), |w| {
             comes(w, AGENT, WEB1);
@@ -30,7 +30,7 @@ fn what_was_deregistered_stays_so() {
 }
 
 #[test]
-fn an_old_message_is_no_new_wish() {
+fn an_old_message_is_not_a_new_registration() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&on_a_machine(), RegistryTruth::of(REGISTRY), |w| {
             // The registration arrives, and a copy of it arrives after the deregistration.
@@ -89,7 +89,7 @@ fn an_old_message_is_no_new_wish() {
 }
 
 #[test]
-fn the_reaper_sees_what_no_agent_knows() {
+fn a_critical_instance_without_an_agent_is_removed_too() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&on_a_machine(), RegistryTruth::of(REGISTRY), |w| {
             comes(w, REGISTRY, WEB1);
@@ -156,7 +156,7 @@ fn a_deregistration_survives_a_partition_and_a_restart() {
 }
 
 #[test]
-fn a_partition_ends_and_the_living_are_back() {
+fn after_a_partition_running_instances_are_passing_again() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&on_a_machine(), RegistryTruth::of(REGISTRY), |w| {
             comes(w, AGENT, WEB1);
@@ -194,7 +194,7 @@ fn a_partition_ends_and_the_living_are_back() {
 }
 
 #[test]
-fn a_registry_that_forgot_is_told_again() {
+fn a_registry_that_lost_its_data_gets_it_back_from_the_agents() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&on_a_machine(), RegistryTruth::of(REGISTRY), |w| {
             comes(w, AGENT, WEB1);
@@ -236,7 +236,7 @@ fn a_registry_that_forgot_is_told_again() {
 }
 
 #[test]
-fn an_agent_that_lost_its_disk_counts_on() {
+fn an_agent_that_lost_its_disk_skips_past_its_old_incarnations() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&on_a_machine(), RegistryTruth::of(REGISTRY), |w| {
             for _ in 0..3 {
@@ -272,7 +272,7 @@ fn an_agent_that_lost_its_disk_counts_on() {
 }
 
 #[test]
-fn successes_are_in_a_row_or_they_do_not_count() {
+fn a_missed_heartbeat_ends_a_streak_of_successes() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&alone(), RegistryTruth::of(REGISTRY), |w| {
             let slow = CheckSpec { success_before_passing: 2, ..check() };
@@ -320,7 +320,7 @@ fn remote(addr: Addr, incarnation: u64) -> OfAgent {
 }
 
 #[test]
-fn anti_entropy_asks_for_the_difference() {
+fn anti_entropy_fixes_only_the_differences() {
     grade("B-I6 RegistryTruth", |t| {
         let me = AgentName::new("machine-21");
         let by = |incarnation| By::Agent(me.clone(), Incarnation(incarnation));

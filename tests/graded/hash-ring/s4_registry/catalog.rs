@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn an_instance_comes_passes_and_goes() {
+fn an_instance_registers_passes_and_is_deregistered() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&alone(), RegistryTruth::of(REGISTRY), |w| {
             let unknown = ask(w, REGISTRY, beat(WEB1));
@@ -25,7 +25,7 @@ fn an_instance_comes_passes_and_goes() {
 }
 
 #[test]
-fn missing_is_not_gone() {
+fn a_critical_instance_is_removed_only_after_a_while() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&alone(), RegistryTruth::of(REGISTRY), |w| {
             comes(w, REGISTRY, WEB1);
@@ -49,7 +49,7 @@ fn missing_is_not_gone() {
 }
 
 #[test]
-fn nobody_who_comes_back_in_time_is_let_go() {
+fn an_instance_that_comes_back_in_time_stays_registered() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&alone(), RegistryTruth::of(REGISTRY), |w| {
             comes(w, REGISTRY, WEB1);
@@ -94,7 +94,7 @@ fn an_agent_restarts_within_the_ttl() {
 }
 
 #[test]
-fn registered_again_it_is_the_same() {
+fn an_instance_that_registers_again_keeps_its_identity() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&alone(), RegistryTruth::of(REGISTRY), |w| {
             comes(w, REGISTRY, WEB1);
@@ -154,7 +154,7 @@ fn an_instance_may_change_its_service() {
 }
 
 #[test]
-fn registering_again_is_no_heartbeat() {
+fn a_repeated_registration_is_not_a_heartbeat() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&alone(), RegistryTruth::of(REGISTRY), |w| {
             comes(w, REGISTRY, WEB1);
@@ -184,7 +184,7 @@ fn registering_again_is_no_heartbeat() {
 }
 
 #[test]
-fn a_change_of_the_status_is_a_change() {
+fn a_new_status_counts_as_a_change_to_the_service() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&alone(), (), |w| {
             comes(w, REGISTRY, WEB1);
@@ -324,7 +324,7 @@ fn another_check_replaces_the_old_one_unseen(t: &mut Test) {
 }
 
 #[test]
-fn a_life_is_counted_by_its_own_agent() {
+fn each_agent_counts_its_own_incarnations() {
     grade("B-I6 RegistryTruth", |t| {
         let (one, two) = ("machine-21", "machine-22");
         let owner = |entries: &Entries| {
@@ -407,7 +407,7 @@ fn a_tombstone_outlasts_the_registration_of_another_agent(t: &mut Test) {
 }
 
 #[test]
-fn whoever_registers_it_again_an_instance_stays_the_same() {
+fn an_instance_keeps_its_identity_whoever_registers_it_again() {
     grade("B-I6 RegistryTruth", |t| {
         let agent = |name, life| By::Agent(AgentName::new(name), Incarnation(life));
         let (one, two) = ("machine-21", "machine-22");
@@ -446,7 +446,7 @@ fn whoever_registers_it_again_an_instance_stays_the_same() {
 }
 
 #[test]
-fn one_look_lets_time_pass_for_all() {
+fn one_sweep_brings_all_checks_up_to_date() {
     grade("B-I6 RegistryTruth", |t| {
         let mut entries = Entries::default();
         // This one comes first by name, and has no check.
@@ -495,7 +495,7 @@ fn a_sweep_modifies_only_what_has_changed(t: &mut Test) {
 }
 
 #[test]
-fn a_step_of_the_wall_clock_is_no_silence() {
+fn a_wall_clock_jump_isnt_a_missed_heartbeat() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&alone(), RegistryTruth::of(REGISTRY), |w| {
             comes(w, REGISTRY, WEB1);

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn reports_count_in_a_row() {
+fn the_status_follows_streaks_of_successes_and_failures() {
     grade("B-I6 RegistryTruth", |t| {
         let spec = CheckSpec {
             success_before_passing: 2,
@@ -71,7 +71,7 @@ fn reports_count_in_a_row() {
 }
 
 #[test]
-fn thresholds_of_zero_are_as_one() {
+fn a_threshold_of_0_means_1() {
     grade("B-I6 RegistryTruth", |t| {
         let spec = CheckSpec {
             success_before_passing: 0,
@@ -96,7 +96,7 @@ fn thresholds_of_zero_are_as_one() {
 }
 
 #[test]
-fn silence_is_a_failure_for_each_ttl() {
+fn each_ttl_without_a_report_is_a_failure() {
     grade("B-I6 RegistryTruth", |t| {
         let mut check = Check::new(check(), at(0));
         check.report(at(10), Report::Pass);
@@ -148,7 +148,7 @@ fn silence_is_a_failure_for_each_ttl() {
 }
 
 #[test]
-fn a_heartbeat_ends_the_critical_time() {
+fn a_good_heartbeat_stops_the_countdown_to_removal() {
     grade("B-I6 RegistryTruth", |t| {
         let mut check = Check::new(check(), at(0));
         check.report(at(100), Report::Fail);
@@ -172,7 +172,7 @@ fn a_heartbeat_ends_the_critical_time() {
 }
 
 #[test]
-fn only_a_better_status_ends_the_critical_time() {
+fn only_a_better_status_stops_the_countdown_to_removal() {
     grade("B-I6 RegistryTruth", |t| {
         // An instance without a TTL is removed too.
         let slow = CheckSpec {
@@ -197,7 +197,7 @@ fn only_a_better_status_ends_the_critical_time() {
 }
 
 #[test]
-fn a_bad_report_is_no_silence() {
+fn a_reported_failure_isnt_a_missed_heartbeat() {
     grade("B-I6 RegistryTruth", |t| {
         let mut check = Check::new(check(), at(0));
         check.report(at(10), Report::Pass);
@@ -247,7 +247,7 @@ fn a_late_report_counts_no_missed_heartbeat(t: &mut Test) {
 }
 
 #[test]
-fn a_registry_that_stood_still_blames_nobody_twice() {
+fn a_long_registry_pause_counts_as_only_one_missed_heartbeat() {
     grade("B-I6 RegistryTruth", |t| {
         let mut check = Check::new(check(), at(0));
         check.report(at(0), Report::Pass);

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn many_runs_of_programs_that_come_and_go() {
+fn random_runs_with_programs_that_come_and_go() {
     grade("B-I6 RegistryTruth", |t| {
         let faults = Faults {
             crash: 0.01,
@@ -24,7 +24,7 @@ fn many_runs_of_programs_that_come_and_go() {
 }
 
 #[test]
-fn every_order_of_registering_and_deregistering() {
+fn every_order_of_registrations_and_deregistrations() {
     grade("B-I6 RegistryTruth", |t| {
         let compares = |_: Addr, timer: &Timer| *timer == Timer::Sync;
         // The agent syncs while its registration and deregistration are in flight.

@@ -59,7 +59,7 @@ fn each_ended_session_is_listed_once_and_in_order(t: &mut Test) {
 }
 
 #[test]
-fn a_session_ends_with_its_ttl_and_frees_its_locks() {
+fn a_session_that_isnt_renewed_ends_and_frees_its_locks() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&alone(), (), |w| {
             let name = || LockName::new("leader");
@@ -130,7 +130,7 @@ fn a_session_ends_with_its_ttl_and_frees_its_locks() {
 }
 
 #[test]
-fn a_session_ends_with_its_critical_check() {
+fn a_session_ends_when_one_of_its_instances_is_critical() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&alone(), RegistryTruth::of(REGISTRY), |w| {
             let spec = |addr| SessionSpec { checks: vec![id(addr)], ..SessionSpec::default() };

@@ -4,7 +4,7 @@
 use super::*;
 
 #[test]
-fn a_query_without_an_index_is_answered_at_once() {
+fn a_query_without_an_index_is_answered_right_away() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), judged(), |w| {
             let (index, list) = now(w);
@@ -44,7 +44,7 @@ fn a_query_waits_for_a_change() {
 }
 
 #[test]
-fn a_query_waits_no_longer_than_it_may() {
+fn a_query_is_answered_at_its_time_limit() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), WakeUps::of(REGISTRY, web()), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
@@ -84,7 +84,7 @@ fn a_query_waits_no_longer_than_it_may() {
 }
 
 #[test]
-fn another_service_wakes_nobody() {
+fn a_change_to_another_service_doesnt_wake_a_query() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), judged(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
@@ -118,7 +118,7 @@ fn another_service_wakes_nobody() {
 }
 
 #[test]
-fn what_changes_nothing_wakes_nobody() {
+fn an_update_that_changes_nothing_doesnt_wake_a_query() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), judged(), |w| {
             let steady = CheckSpec { ttl: Some(ms(60_000)), initial: Status::Passing, ..check() };
@@ -158,7 +158,7 @@ fn what_changes_nothing_wakes_nobody() {
 }
 
 #[test]
-fn each_real_change_wakes() {
+fn each_real_change_wakes_the_queries_for_the_service() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), judged(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
@@ -206,7 +206,7 @@ fn each_real_change_wakes() {
 }
 
 #[test]
-fn everybody_who_waits_is_woken_once() {
+fn each_waiting_query_is_answered_once() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), judged(), |w| {
             let (index, _) = now(w);
@@ -241,7 +241,7 @@ fn everybody_who_waits_is_woken_once() {
 }
 
 #[test]
-fn each_query_that_waits_has_its_own_answer() {
+fn each_waiting_query_gets_its_own_reply() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), judged(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
@@ -353,7 +353,7 @@ fn a_query_that_does_not_wait_is_answered_as_it_asks(t: &mut Test) {
 }
 
 #[test]
-fn askers_do_not_come_back_together() {
+fn queries_that_start_together_do_not_end_together() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), WakeUps::of(REGISTRY, web()), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn many_runs_of_a_registry_that_restarts() {
+fn random_runs_with_a_registry_that_restarts() {
     grade("B-I7 WatchConvergence", |t| {
         let faults =
             Faults { crash: 0.02, drift: 0.5, wall_step: 0.02, pause: 0.01, ..Faults::network() };

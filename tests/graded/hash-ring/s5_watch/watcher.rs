@@ -4,7 +4,7 @@
 use super::*;
 
 #[test]
-fn a_watcher_follows() {
+fn a_watcher_follows_the_changes() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), judged(), |w| {
             w.run_for(ms(10));
@@ -63,7 +63,7 @@ fn a_registry_restarts_with_a_lower_index() {
 }
 
 #[test]
-fn an_index_that_went_back_is_heard() {
+fn a_watcher_accepts_a_list_with_a_smaller_index() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), judged(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
@@ -140,7 +140,7 @@ fn an_index_that_went_back_is_heard() {
 }
 
 #[test]
-fn an_older_state_comes_back() {
+fn the_registry_goes_back_to_an_older_snapshot() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(with_snapshots(ms(100))), judged(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
@@ -174,7 +174,7 @@ fn an_older_state_comes_back() {
 }
 
 #[test]
-fn one_index_two_lists() {
+fn two_lists_with_the_same_index() {
     grade("B-I7 WatchConvergence", |t| {
         // The restarted registry reaches the same index as before, with different instances.
         t.script(&watched(blocking()), judged(), |w| {
@@ -209,7 +209,7 @@ fn one_index_two_lists() {
 }
 
 #[test]
-fn a_registry_that_knows_nobody_is_believed() {
+fn a_watcher_accepts_an_empty_list() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), judged(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
@@ -228,7 +228,7 @@ fn a_registry_that_knows_nobody_is_believed() {
 }
 
 #[test]
-fn failures_make_pauses() {
+fn the_pause_doubles_after_each_failure_up_to_a_limit() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), converging(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
@@ -286,7 +286,7 @@ fn failures_make_pauses() {
 }
 
 #[test]
-fn a_watcher_that_knows_nobody_yet_pauses_too() {
+fn a_watcher_without_a_list_pauses_too() {
     grade("B-I7 WatchConvergence", |t| {
         // Doubling 30 ms never lands exactly on the maximum of 100 ms.
         let cfg = WatcherConfig { backoff: ms(30), backoff_max: ms(100), ..watching() };
@@ -330,7 +330,7 @@ fn the_pause_doubles_as_often_as_it_must(t: &mut Test) {
 }
 
 #[test]
-fn an_answer_ends_a_row_of_failures() {
+fn a_reply_ends_a_streak_of_failures() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), converging(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
@@ -350,7 +350,7 @@ fn an_answer_ends_a_row_of_failures() {
 }
 
 #[test]
-fn an_index_that_came_again_is_heard() {
+fn a_watcher_accepts_a_different_list_with_the_same_index() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), judged(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
@@ -393,7 +393,7 @@ fn an_index_that_came_again_is_heard() {
 }
 
 #[test]
-fn another_place_is_news() {
+fn a_new_address_tag_or_weight_counts_as_a_change() {
     grade("B-I7 WatchConvergence", |t| {
         // We don't count wake-ups here, because an instance's view doesn't include its weight.
         t.script(&watched(blocking()), converging(), |w| {
@@ -464,7 +464,7 @@ fn each_other_list_is_news_whatever_its_index(t: &mut Test) {
 }
 
 #[test]
-fn news_are_told_and_wake_ups_are_not() {
+fn listeners_are_only_notified_when_the_list_changes() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), judged(), |w| {
             let early = w.op(WATCHER, Op::Watch);
@@ -524,7 +524,7 @@ fn news_are_told_and_wake_ups_are_not() {
 }
 
 #[test]
-fn an_answer_to_an_older_question_is_old() {
+fn a_late_reply_to_an_earlier_query_is_ignored() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), converging(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn failures_in_a_row_eject() {
+fn failures_in_a_row_eject_a_backend() {
     grade("B-I4 Capacity", |t| {
         let web1 = id(WEB1);
         let web2 = id(WEB2);
@@ -70,7 +70,7 @@ fn failures_in_a_row_eject() {
 }
 
 #[test]
-fn half_of_them_stay_in() {
+fn at_least_half_of_the_backends_stay() {
     grade("B-I4 Capacity", |t| {
         for (count, out) in [(1, 0), (2, 1), (3, 1), (4, 2), (5, 2), (10, 5)] {
             let mut ejections = Ejections::default();
@@ -106,7 +106,7 @@ fn half_of_them_stay_in() {
 }
 
 #[test]
-fn who_was_spared_is_out_with_its_next_failure() {
+fn a_backend_that_had_to_stay_can_be_ejected_later() {
     grade("B-I4 Capacity", |t| {
         let web1 = id(WEB1);
         let web2 = id(WEB2);
@@ -136,7 +136,7 @@ fn who_was_spared_is_out_with_its_next_failure() {
 }
 
 #[test]
-fn all_failures_count_and_only_an_answer_ends_the_row() {
+fn every_failure_counts_and_only_a_response_ends_the_streak() {
     grade("B-I4 Capacity", |t| {
         let cases = [(Answering::Refusing, get as fn(u64) -> Op), (Answering::Silent, post)];
         for (how, request) in cases {
@@ -209,7 +209,7 @@ fn all_failures_count_and_only_an_answer_ends_the_row() {
 }
 
 #[test]
-fn a_late_answer_readmits_nobody() {
+fn a_late_response_doesnt_readmit_a_backend() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), all(), |w| {
             begins(w);
@@ -238,7 +238,7 @@ fn a_late_answer_readmits_nobody() {
 }
 
 #[test]
-fn out_after_three_and_back_by_a_probe() {
+fn three_failures_eject_a_backend_and_a_probe_readmits_it() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), all(), |w| {
             begins(w);
@@ -298,7 +298,7 @@ fn out_after_three_and_back_by_a_probe() {
 }
 
 #[test]
-fn a_probe_that_failed_changes_nothing() {
+fn a_failed_probe_changes_nothing() {
     grade("B-I4 Capacity", |t| {
         a_backend_serves(t);
 
@@ -357,7 +357,7 @@ fn each_ejected_backend_has_its_own_probes(t: &mut Test) {
 }
 
 #[test]
-fn each_failure_is_on_the_right_account() {
+fn each_failure_counts_against_the_backend_that_failed() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), all(), |w| {
             begins(w);

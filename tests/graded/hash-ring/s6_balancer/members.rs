@@ -11,7 +11,7 @@ fn reregister(w: &mut Play, instance: Instance, reason: &str) {
 }
 
 #[test]
-fn another_weight_takes_another_share() {
+fn a_new_weight_changes_a_backends_share() {
     grade("B-I8 ViewAgreement", |t| {
         t.script(&scene(), (all(), Served::default()), |w| {
             begins(w);
@@ -44,7 +44,7 @@ fn another_weight_takes_another_share() {
 }
 
 #[test]
-fn who_stays_keeps_what_is_known_of_it() {
+fn a_backend_with_a_new_weight_keeps_its_failures() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), (), |w| {
             begins(w);
@@ -110,7 +110,7 @@ fn who_stays_keeps_what_is_known_of_it() {
 }
 
 #[test]
-fn who_moves_keeps_what_is_known_of_it() {
+fn a_backend_with_a_new_address_keeps_its_failures() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), (), |w| {
             begins(w);
@@ -191,7 +191,7 @@ fn new_lists_do_not_delay_a_probe(t: &mut Test) {
 }
 
 #[test]
-fn a_backend_that_leaves_finishes_its_work() {
+fn a_backend_that_leaves_finishes_its_requests() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&scene(), (all(), Served::default()), |w| {
             begins(w);
@@ -238,7 +238,7 @@ fn a_backend_that_leaves_finishes_its_work() {
 }
 
 #[test]
-fn what_is_under_way_counts_until_it_ends() {
+fn requests_in_flight_count_until_they_end() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), (), |w| {
             begins(w);
@@ -324,7 +324,7 @@ fn a_request_counts_whatever_weight_its_backend_gets(t: &mut Test) {
 }
 
 #[test]
-fn two_may_leave_at_once() {
+fn one_list_can_contain_several_changes() {
     grade("B-I8 ViewAgreement", |t| {
         t.script(&scene(), (all(), Served::default()), |w| {
             begins(w);
@@ -367,7 +367,7 @@ fn two_may_leave_at_once() {
 }
 
 #[test]
-fn what_was_out_and_left_comes_back_in() {
+fn an_ejected_backend_that_registers_again_gets_requests() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), all(), |w| {
             begins(w);
@@ -410,7 +410,7 @@ fn a_backend_that_comes_back_has_no_failures(t: &mut Test) {
 }
 
 #[test]
-fn whoever_has_no_weight_is_no_half() {
+fn backends_with_weight_0_dont_count_toward_the_half_that_must_stay() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), (), |w| {
             begins(w);
@@ -455,7 +455,7 @@ fn whoever_has_no_weight_is_no_half() {
 }
 
 #[test]
-fn when_all_have_left_nobody_is_out() {
+fn ejections_are_forgotten_when_all_instances_leave() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), (), |w| {
             begins(w);
@@ -481,7 +481,7 @@ fn when_all_have_left_nobody_is_out() {
 }
 
 #[test]
-fn who_goes_away_counts_no_more() {
+fn a_canceled_request_no_longer_counts() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), all(), |w| {
             begins(w);
@@ -546,7 +546,7 @@ fn an_agent_restarts_and_no_key_moves() {
 }
 
 #[test]
-fn who_was_missing_is_back_with_its_next_heartbeat() {
+fn a_missing_backend_returns_with_its_next_heartbeat() {
     grade("B-I6 RegistryTruth", |t| {
         let scene = with_agent(with_registry(scene_of("Missing"), blocking()), AGENT);
         let scene = WEBS.into_iter().fold(scene, |scene, addr| with_backend(scene, addr, AGENT));
@@ -575,7 +575,7 @@ fn who_was_missing_is_back_with_its_next_heartbeat() {
 }
 
 #[test]
-fn a_registry_starts_anew_and_requests_go_on() {
+fn the_registry_restarts_and_requests_are_still_answered() {
     grade("B-I7 WatchConvergence", |t| {
         let scene = balanced(with_snapshots(ms(300)), balancing());
         t.script(&scene, (all(), Served::default()), |w| {

@@ -4,7 +4,7 @@
 use super::*;
 
 #[test]
-fn retries_are_a_share_of_the_requests() {
+fn retries_are_limited_to_a_share_of_the_requests() {
     grade("B-I4 Capacity", |t| {
         let cfg = BudgetConfig { window: ms(1_000), percent: 10, reserve: 3 };
         let mut budget = Budget::default();
@@ -91,7 +91,7 @@ fn retries_are_a_share_of_the_requests() {
 }
 
 #[test]
-fn a_retry_goes_on_round_the_ring() {
+fn a_retry_goes_to_the_next_backend_clockwise() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), all(), |w| {
             begins(w);
@@ -129,7 +129,7 @@ fn a_retry_goes_on_round_the_ring() {
 }
 
 #[test]
-fn a_retry_needs_room_too() {
+fn a_retry_respects_the_caps() {
     grade("B-I4 Capacity", |t| {
         a_backend_serves(t);
         t.script(&scene(), all(), |w| {
@@ -205,7 +205,7 @@ fn each_retry_starts_at_the_key(t: &mut Test) {
 }
 
 #[test]
-fn what_may_be_done_once_stays_so_when_it_is_sent_again() {
+fn a_non_idempotent_request_is_still_non_idempotent_when_retried() {
     grade("B-I9 SafeRetry", |t| {
         a_backend_serves(t);
         t.script(&scene(), all(), |w| {
@@ -259,7 +259,7 @@ fn what_may_be_done_once_stays_so_when_it_is_sent_again() {
 }
 
 #[test]
-fn a_request_of_a_dead_backend_goes_elsewhere() {
+fn a_request_to_a_crashed_backend_goes_to_another_one() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), (all(), Served::default()), |w| {
             begins(w);
@@ -270,7 +270,7 @@ fn a_request_of_a_dead_backend_goes_elsewhere() {
 }
 
 #[test]
-fn a_backend_dies_under_load() {
+fn a_backend_crashes_under_load() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), (all(), Served::default()), |w| {
             begins(w);
@@ -294,7 +294,7 @@ fn a_backend_dies_under_load() {
 }
 
 #[test]
-fn what_may_be_done_once_is_sent_once() {
+fn a_non_idempotent_request_isnt_repeated() {
     grade("B-I9 SafeRetry", |t| {
         t.script(&scene(), all(), |w| {
             begins(w);
@@ -422,7 +422,7 @@ fn a_try_counts_even_if_its_backend_has_left(t: &mut Test) {
 }
 
 #[test]
-fn nobody_is_left_to_try() {
+fn no_backend_is_left_for_a_retry() {
     grade("B-I4 Capacity", |t| {
         a_backend_serves(t);
         t.script(&scene(), all(), |w| {
@@ -474,7 +474,7 @@ fn a_try_that_fails_late_is_retried_too(t: &mut Test) {
 }
 
 #[test]
-fn a_storm_of_retries_is_held() {
+fn the_budget_limits_a_retry_storm() {
     grade("B-I4 Capacity", |t| {
         a_backend_serves(t);
         t.script(&scene(), all(), |w| {
@@ -513,7 +513,7 @@ fn a_storm_of_retries_is_held() {
 }
 
 #[test]
-fn a_budget_is_for_all_users() {
+fn all_requests_share_one_budget() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), all(), |w| {
             begins(w);
@@ -561,7 +561,7 @@ fn a_budget_is_for_all_users() {
 }
 
 #[test]
-fn only_a_retry_is_paid_for() {
+fn only_a_retry_uses_the_budget() {
     grade("B-I4 Capacity", |t| {
         a_backend_serves(t);
         let budget = BudgetConfig { percent: 0, reserve: 4, ..balancing().budget };

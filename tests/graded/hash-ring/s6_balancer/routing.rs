@@ -4,7 +4,7 @@
 use super::*;
 
 #[test]
-fn a_full_backend_is_passed_over_as_configured() {
+fn a_full_backend_is_skipped_as_configured() {
     grade("B-I4 Capacity", |t| {
         let ring = ring_of_all();
         let loads = |key: u64, how: Overflow| {
@@ -87,7 +87,7 @@ fn two_balancers_agree() {
 }
 
 #[test]
-fn nobody_has_more_than_its_share() {
+fn no_backend_has_more_requests_than_its_cap() {
     grade("B-I4 Capacity", |t| {
         t.script(&scene(), all(), |w| {
             begins(w);
@@ -116,7 +116,7 @@ fn nobody_has_more_than_its_share() {
 }
 
 #[test]
-fn every_request_finds_a_place() {
+fn every_request_finds_a_backend() {
     grade("B-I4 Capacity", |t| {
         // The caps leave no room to spare, and each backend has one point. The last request must
         // find the only backend that still has room, wherever it is on the ring.
@@ -146,7 +146,7 @@ fn every_request_finds_a_place() {
 }
 
 #[test]
-fn each_request_gives_back_one_place() {
+fn each_try_releases_exactly_one_unit_of_load() {
     grade("B-I4 Capacity", |t| {
         // The cap is so high that every request goes to its key's owner.
         let roomy = BalancerConfig { epsilon_permille: 100_000, ..balancing() };

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn many_runs_with_backends_that_stumble() {
+fn random_runs_with_backends_that_stop_answering() {
     grade("B-I4 Capacity", |t| {
         let faults = Faults { drift: 0.5, wall_step: 0.02, ..Faults::none() };
         let scene = (1..=2).fold(scene(), |scene, user| browses(scene, FRONT, user));
@@ -14,7 +14,7 @@ fn many_runs_with_backends_that_stumble() {
 }
 
 #[test]
-fn many_runs_in_which_one_backend_fails() {
+fn random_runs_in_which_one_backend_crashes() {
     grade("B-I4 Capacity", |t| {
         let faults =
             Faults { crash: 0.05, down_for: ms(100)..ms(1_000), drift: 0.5, ..Faults::none() };
@@ -33,7 +33,7 @@ fn many_runs_in_which_one_backend_fails() {
 }
 
 #[test]
-fn many_runs_on_a_bad_network() {
+fn random_runs_with_a_bad_network() {
     grade("B-I6 RegistryTruth", |t| {
         let faults = Faults { crash: 0.005, drift: 0.5, ..Faults::network() };
         let faults = faults.only(FaultKind::Crash, &[REGISTRY]);
@@ -46,7 +46,7 @@ fn many_runs_on_a_bad_network() {
 }
 
 #[test]
-fn every_order_of_two_requests_and_a_backend_that_leaves() {
+fn every_order_of_two_requests_and_a_deregistration() {
     grade("B-I4 Capacity", |t| {
         let scene = with_registry(scene_of("Two requests"), blocking());
         let scene = with_backend(with_backend(scene, WEB1, REGISTRY), WEB2, REGISTRY);

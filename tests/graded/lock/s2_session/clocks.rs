@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_pause_is_noticed_before_the_next_act() {
+fn a_client_notices_a_pause_before_it_acts() {
     grade("D-I5 ConservativeClient", |t| {
         t.script(&sessions(&[A, B]), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
@@ -19,7 +19,7 @@ fn a_pause_is_noticed_before_the_next_act() {
 }
 
 #[test]
-fn a_lost_lease_is_given_up_at_once() {
+fn a_rejected_renewal_ends_the_lock_right_away() {
     grade("D-I5 ConservativeClient", |t| {
         // The server forgets its leases, and A finds out from its next renewal.
         t.script(&sessions(&[A]), (), |w| {
@@ -38,7 +38,7 @@ fn a_lost_lease_is_given_up_at_once() {
 }
 
 #[test]
-fn a_step_of_the_wall_clock_ends_no_lease() {
+fn a_wall_clock_jump_doesnt_end_a_lease() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&sessions(&[A, B]), ServiceMutex::default(), |w| {
             takes(w, A, FREE);
@@ -50,7 +50,7 @@ fn a_step_of_the_wall_clock_ends_no_lease() {
 }
 
 #[test]
-fn a_step_back_of_the_wall_clock_keeps_no_lease() {
+fn a_backward_wall_clock_jump_doesnt_extend_a_lease() {
     grade("D-I4 ReleaseLiveness", |t| {
         t.script(&sessions(&[A, B]), ReleaseLiveness::default(), |w| {
             takes(w, A, FREE);
@@ -64,7 +64,7 @@ fn a_step_back_of_the_wall_clock_keeps_no_lease() {
 }
 
 #[test]
-fn a_renewal_reckons_with_the_drift_too() {
+fn the_deadline_after_a_renewal_allows_for_drift() {
     grade("D-I5 ConservativeClient", |t| {
         // With 10% drift, 1000 ms counts as 818 ms.
         t.script(&drifting(sessions(&[A]), 100_000), ConservativeClient::default(), |w| {
@@ -81,7 +81,7 @@ fn a_renewal_reckons_with_the_drift_too() {
 }
 
 #[test]
-fn a_grant_at_its_very_deadline_is_too_late() {
+fn a_grant_that_arrives_exactly_at_its_deadline_is_too_late() {
     grade("D-I5 ConservativeClient", |t| {
         gets_a_free_lock(t, &sessions(&[A]), lock());
         // 101 ms · 0.99 / 1.01 = 99 ms.

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn the_deadline_counts_from_the_sending() {
+fn the_deadline_of_a_lease() {
     grade("D-I5 ConservativeClient", |t| {
         let at = LocalTime::from_micros;
         let (sent, ten) = (at(5_000_000), ms(10_000));
@@ -58,7 +58,7 @@ fn a_session_keeps_its_lock() {
 }
 
 #[test]
-fn the_server_frees_what_is_not_renewed() {
+fn a_lease_expires_if_it_isnt_renewed() {
     grade("D-I4 ReleaseLiveness", |t| {
         t.script(&sessions(&[A, B]), watched(), |w| {
             takes(w, A, FREE);
@@ -71,7 +71,7 @@ fn the_server_frees_what_is_not_renewed() {
 }
 
 #[test]
-fn a_slow_answer_shortens_the_belief() {
+fn a_slow_reply_leaves_less_time_to_act() {
     grade("D-I5 ConservativeClient", |t| {
         t.script(&sessions(&[A]), ConservativeClient::default(), |w| {
             w.delay(SERVER, A, ms(250));
@@ -113,7 +113,7 @@ fn a_slow_grant_is_renewed_in_time() {
 }
 
 #[test]
-fn a_grant_that_came_too_late_is_none() {
+fn a_grant_that_arrives_after_its_deadline_doesnt_count() {
     grade("D-I5 ConservativeClient", |t| {
         gets_a_free_lock(t, &sessions(&[A]), lock());
         t.script(&sessions(&[A, B]), ConservativeClient::default(), |w| {
@@ -135,7 +135,7 @@ fn a_grant_that_came_too_late_is_none() {
 }
 
 #[test]
-fn two_clocks_may_disagree() {
+fn the_deadline_holds_when_both_clocks_are_wrong() {
     grade("D-I5 ConservativeClient", |t| {
         t.script(&sessions(&[A]), ConservativeClient::default(), |w| {
             // The worst case: the server's clock runs as fast as allowed, and A's as slow as
@@ -154,7 +154,7 @@ fn two_clocks_may_disagree() {
 }
 
 #[test]
-fn in_doubt_it_stops() {
+fn a_client_stops_acting_at_its_deadline() {
     grade("D-I5 ConservativeClient", |t| {
         t.script(&sessions(&[A, B]), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
@@ -201,7 +201,7 @@ fn unheard(w: &mut Script<Cast>) {
 }
 
 #[test]
-fn what_is_in_doubt_is_forgotten() {
+fn a_lock_isnt_renewed_after_its_deadline() {
     grade("D-I5 ConservativeClient", |t| {
         t.script(&sessions(&[A, B]), watched(), |w| {
             unheard(w);
@@ -229,7 +229,7 @@ fn what_is_in_doubt_is_forgotten() {
 }
 
 #[test]
-fn an_unlock_in_doubt_says_so() {
+fn an_unlock_after_the_deadline_returns_notheld() {
     grade("D-I5 ConservativeClient", |t| {
         t.script(&sessions(&[A, B]), watched(), |w| {
             unheard(w);
@@ -273,7 +273,7 @@ fn an_unlock_without_the_lock_frees_no_other_lease(t: &mut Test) {
 }
 
 #[test]
-fn an_unlock_while_asking_gives_the_lock_back() {
+fn an_unlock_before_the_grant_arrives_releases_the_lock() {
     grade("D-I4 ReleaseLiveness", |t| {
         // The server has granted the lock, but A doesn't know that yet.
         t.script(&sessions(&[A, B]), watched(), |w| {
@@ -292,7 +292,7 @@ fn an_unlock_while_asking_gives_the_lock_back() {
 }
 
 #[test]
-fn an_unlock_is_answered_by_the_server() {
+fn an_unlock_waits_for_the_servers_reply() {
     grade("D-I4 ReleaseLiveness", |t| {
         t.script(&sessions(&[A, B]), watched(), |w| {
             takes(w, A, FREE);
@@ -350,7 +350,7 @@ fn a_second_unlock_leaves_the_first_alone(t: &mut Test) {
 }
 
 #[test]
-fn a_session_goes_by_the_ttl_and_the_drift_it_was_given() {
+fn a_session_uses_the_requested_ttl_and_the_configured_drift() {
     grade("D-I5 ConservativeClient", |t| {
         t.script(&sessions(&[A, B]), watched(), |w| {
             let first = w.op(A, lock_for(ms(1_500)));
@@ -406,7 +406,7 @@ fn renewals_are_due_every_third_of_the_ttl(t: &mut Test) {
 }
 
 #[test]
-fn the_locks_of_one_session_are_apart() {
+fn a_sessions_locks_are_independent_of_each_other() {
     grade("D-I8 KeepAlive", |t| {
         t.script(&sessions(&[A]), (), |w| {
             let other = Name::from("other");
@@ -457,7 +457,7 @@ fn a_renewal_counts_for_its_own_lock(t: &mut Test) {
 }
 
 #[test]
-fn a_short_lease_is_kept_too() {
+fn a_short_lease_stays_alive_too() {
     grade("D-I8 KeepAlive", |t| {
         t.script(&sessions(&[A]), watched(), |w| {
             let first = w.op(A, lock_for(ms(60)));
@@ -486,7 +486,7 @@ fn a_short_lease_is_kept_too() {
 }
 
 #[test]
-fn each_later_lock_is_kept_too() {
+fn a_lock_that_is_taken_again_stays_alive_too() {
     grade("D-I8 KeepAlive", |t| {
         t.script(&sessions(&[A]), watched(), |w| {
             takes(w, A, FREE);

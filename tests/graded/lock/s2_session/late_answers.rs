@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_late_renewal_leaves_anothers_lease_alone() {
+fn a_late_renewal_leaves_another_clients_lease_alone() {
     grade("D-I3 Ownership", |t| {
         t.script(&sessions(&[A, B]), Ownership::default(), |w| {
             takes(w, A, FREE);
@@ -70,7 +70,7 @@ fn a_lost_renewal_is_followed_by_another() {
 }
 
 #[test]
-fn an_older_answer_never_shortens_the_belief() {
+fn a_late_reply_to_an_earlier_renewal_doesnt_shorten_the_time_to_act() {
     grade("D-I8 KeepAlive", |t| {
         t.script(&sessions(&[A]), watched(), |w| {
             takes(w, A, FREE);
@@ -98,7 +98,7 @@ fn an_older_answer_never_shortens_the_belief() {
 }
 
 #[test]
-fn each_answer_counts_from_its_own_sending() {
+fn each_reply_counts_from_when_its_own_renewal_was_sent() {
     grade("D-I5 ConservativeClient", |t| {
         // The reply to the first renewal arrives after A has sent a second one, which is lost.
         t.script(&sessions(&[A]), ConservativeClient::default(), |w| {
@@ -114,7 +114,7 @@ fn each_answer_counts_from_its_own_sending() {
 }
 
 #[test]
-fn a_second_copy_of_an_answer_changes_nothing() {
+fn a_duplicate_reply_doesnt_change_anything() {
     grade("D-I7 NoResurrection", |t| {
         // A duplicate of the grant arrives while A is renewing, or while it's releasing the lock.
         t.script(&sessions(&[A, B]), watched(), |w| {
@@ -178,7 +178,7 @@ fn only_the_first_answer_to_a_renewal_counts(t: &mut Test) {
 }
 
 #[test]
-fn a_renewal_lost_long_ago_has_no_say() {
+fn renewals_that_were_lost_earlier_dont_matter() {
     grade("D-I5 ConservativeClient", |t| {
         t.script(&sessions(&[A]), (), |w| {
             takes(w, A, FREE);
@@ -198,7 +198,7 @@ fn a_renewal_lost_long_ago_has_no_say() {
 }
 
 #[test]
-fn an_old_no_ends_no_newer_grant() {
+fn a_late_rejection_leaves_a_newer_grant_alone() {
     grade("D-I8 KeepAlive", |t| {
         t.script(&sessions(&[A, B]), watched(), |w| {
             takes(w, B, FREE);
@@ -219,7 +219,7 @@ fn an_old_no_ends_no_newer_grant() {
 }
 
 #[test]
-fn a_yes_that_was_not_read_in_time_counts() {
+fn a_client_paused_past_its_deadline_keeps_the_lock_or_can_retake_it() {
     grade("D-I8 KeepAlive", |t| {
         // The reply arrives right away, but A is paused until its old deadline has passed. The
         // lease never lapses in this run, so A may either keep the lock or give it up, as long as
@@ -248,7 +248,7 @@ fn a_yes_that_was_not_read_in_time_counts() {
 }
 
 #[test]
-fn a_late_copy_of_the_grant_takes_nothing_away() {
+fn a_late_duplicate_of_the_grant_doesnt_change_anything() {
     grade("D-I8 KeepAlive", |t| {
         // By the time the duplicate arrives, the original deadline has passed, but renewals have
         // extended it.
@@ -286,7 +286,7 @@ fn a_copy_of_the_grant_changes_nothing_in_any_phase(t: &mut Test) {
 }
 
 #[test]
-fn an_overtaken_no_is_a_no() {
+fn a_rejection_counts_even_if_a_later_renewal_was_answered_first() {
     grade("D-I5 ConservativeClient", |t| {
         // The second renewal arrives first. Then the server forgets its leases, and the first
         // arrives.
@@ -345,7 +345,7 @@ fn the_first_answer_to_a_renewal_counts_at_any_age(t: &mut Test) {
 }
 
 #[test]
-fn an_overtaken_yes_brings_nothing_back() {
+fn a_late_yes_doesnt_bring_back_a_lock_that_was_lost() {
     grade("D-I5 ConservativeClient", |t| {
         // The first renewal succeeds, but its reply is delayed. Meanwhile, the server forgets its
         // leases, and its rejection of the second renewal arrives first.
@@ -377,7 +377,7 @@ fn an_overtaken_yes_brings_nothing_back() {
 }
 
 #[test]
-fn a_yes_that_took_too_long_ends_nothing() {
+fn a_very_late_reply_to_a_renewal_doesnt_end_the_lock() {
     grade("D-I8 KeepAlive", |t| {
         // One renewal's reply is so late that the deadline it would set has already passed. Later
         // renewals have succeeded in the meantime.

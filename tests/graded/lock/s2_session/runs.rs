@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn many_runs_with_drift_pauses_and_steps() {
+fn random_runs_with_clock_drift_pauses_and_clock_jumps() {
     grade("D-I5 ConservativeClient", |t| {
         let mut faults = Faults::network();
         (faults.drift, faults.late) = (1.0, 0.1);
@@ -23,7 +23,7 @@ fn many_runs_with_drift_pauses_and_steps() {
 }
 
 #[test]
-fn every_order_of_two_sessions() {
+fn every_order_of_events_with_two_sessions() {
     grade("D-I5 ConservativeClient", |t| {
         let tick = ms(500);
         let scope = Scope::new()

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn no_bad_write_under_any_pause() {
+fn writes_stay_safe_in_random_runs_with_pauses() {
     grade("D-I2 Fencing", |t| {
         let mut faults = Faults::network();
         (faults.drift, faults.late) = (1.0, 0.1);
@@ -21,7 +21,7 @@ fn no_bad_write_under_any_pause() {
 }
 
 #[test]
-fn every_order_of_two_writers() {
+fn every_order_of_events_with_two_writers() {
     grade("D-I2 Fencing", |t| {
         // A holds the lock, and the storage has accepted its token. Anything that A sends from then
         // on may be delayed for a long time.

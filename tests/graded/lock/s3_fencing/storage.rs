@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn the_holder_writes_as_often_as_it_likes() {
+fn the_holder_may_write_several_times() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A]), Fencing::default(), |w| {
             takes(w, A, FREE);
@@ -33,7 +33,7 @@ fn the_next_holder_writes_too() {
 }
 
 #[test]
-fn each_cell_has_tokens_of_its_own() {
+fn each_cell_is_checked_separately() {
     grade("D-I2 Fencing", |t| {
         // B writes to a different cell, under a different lock with a newer token.
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
@@ -62,7 +62,7 @@ fn each_cell_has_tokens_of_its_own() {
 }
 
 #[test]
-fn a_write_that_was_on_its_way_is_refused() {
+fn a_former_holders_delayed_write_is_rejected() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             takes(w, A, FREE);
@@ -96,7 +96,7 @@ fn a_write_that_was_on_its_way_is_refused() {
 }
 
 #[test]
-fn a_paused_writer_is_refused() {
+fn a_paused_writer_is_rejected() {
     grade("D-I2 Fencing", |t| {
         // A is paused for two TTLs just before it sends its write. The storage already knows its
         // token.
@@ -115,7 +115,7 @@ fn a_paused_writer_is_refused() {
 }
 
 #[test]
-fn an_open_proves_nothing_about_later() {
+fn a_token_accepted_earlier_can_be_too_old_when_the_write_arrives() {
     grade("D-I2 Fencing", |t| {
         // The storage has accepted A's token. B writes while A's next write is in flight.
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
@@ -163,7 +163,7 @@ fn the_check_is_made_when_the_write_takes_effect() {
 }
 
 #[test]
-fn a_storage_remembers_over_a_restart() {
+fn the_storage_keeps_data_and_tokens_across_a_restart() {
     grade("D-I2 Fencing", |t| {
         for cut in 0..5 {
             t.script(&fenced(&[A, B]), Fencing::default(), |w| {
@@ -209,7 +209,7 @@ fn a_storage_remembers_over_a_restart() {
 }
 
 #[test]
-fn the_same_words_are_a_write_too() {
+fn writing_the_same_content_again_still_counts_as_a_write() {
     grade("D-I2 Fencing", |t| {
         // B writes the value that's already there. Only the writer changes, but that must be
         // durable too.
@@ -235,7 +235,7 @@ fn the_same_words_are_a_write_too() {
 }
 
 #[test]
-fn a_confirmed_write_lasts_whatever_waits_behind_it() {
+fn a_confirmed_write_is_durable_even_while_other_writes_are_waiting() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A]), Fencing::default(), |w| {
             a_is_open(w);
@@ -274,7 +274,7 @@ fn each_write_is_durable_before_its_answer(t: &mut Test) {
 }
 
 #[test]
-fn an_empty_write_leaves_its_token_too() {
+fn an_empty_write_counts_too() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             a_is_open(w);
@@ -295,7 +295,7 @@ fn an_empty_write_leaves_its_token_too() {
 }
 
 #[test]
-fn a_write_without_a_token_is_older_than_any() {
+fn a_write_without_a_token_is_older_than_any_other() {
     grade("D-I2 Fencing", |t| {
         // A has the lock from a server that issues no tokens, B from one that does.
         let plain = CastConfig::Server(ServerConfig::default());
@@ -317,7 +317,7 @@ fn a_write_without_a_token_is_older_than_any() {
 }
 
 #[test]
-fn an_old_writer_is_refused_whatever_it_writes() {
+fn a_former_holder_is_rejected_no_matter_what_it_writes() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             a_is_open(w);

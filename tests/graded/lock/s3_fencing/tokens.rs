@@ -26,7 +26,7 @@ fn tokens_grow_from_grant_to_grant() {
 }
 
 #[test]
-fn tokens_grow_over_restarts() {
+fn tokens_grow_across_restarts() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             let mut last = Token::NONE;
@@ -42,7 +42,7 @@ fn tokens_grow_over_restarts() {
 }
 
 #[test]
-fn a_restart_after_any_number_of_grants_repeats_no_token() {
+fn a_restart_never_repeats_a_token_after_any_number_of_grants() {
     grade("D-I2 Fencing", |t| {
         for grants in 1..=40 {
             t.script(&fenced(&[A]), Fencing::default(), |w| {
@@ -61,7 +61,7 @@ fn a_restart_after_any_number_of_grants_repeats_no_token() {
 }
 
 #[test]
-fn a_grant_leaves_when_its_token_is_durable() {
+fn a_grant_is_sent_only_when_its_token_is_durable() {
     grade("D-I2 Fencing", |t| {
         // The server crashes between any two effects of the handler that grants the lock, and loses
         // whatever it hadn't synced. Then B requests the lock.
@@ -108,7 +108,7 @@ fn tokens_ignore_the_wall_clock() {
 }
 
 #[test]
-fn a_long_life_leaves_numbers_for_the_next() {
+fn tokens_grow_after_1500_grants_and_a_restart() {
     grade("D-I2 Fencing", |t| {
         let cfg = ServerConfig { fencing: true, ..ServerConfig::default() };
         t.script(&server(cfg), (), |w| {

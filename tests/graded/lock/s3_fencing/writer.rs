@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn an_early_no_spares_the_write() {
+fn a_writer_thats_rejected_early_doesnt_send_its_write() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             takes(w, A, FREE);
@@ -23,7 +23,7 @@ fn an_early_no_spares_the_write() {
 }
 
 #[test]
-fn a_refused_writer_is_told_who_was_there() {
+fn a_rejection_includes_the_newest_token() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             a_is_open(w);
@@ -43,7 +43,7 @@ fn a_refused_writer_is_told_who_was_there() {
 }
 
 #[test]
-fn in_doubt_it_does_not_write() {
+fn a_client_doesnt_write_after_its_deadline() {
     grade("D-I2 Fencing", |t| {
         // The storage accepts A's token, but the reply arrives after A's deadline.
         t.script(&fenced(&[A]), Fencing::default(), |w| {
@@ -92,7 +92,7 @@ fn in_doubt_it_does_not_write() {
 }
 
 #[test]
-fn a_newer_token_of_another_lock_proves_nothing() {
+fn another_locks_token_doesnt_count() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             a_is_open(w);
@@ -144,7 +144,7 @@ fn a_late_answer_of_the_storage_starts_no_write(t: &mut Test) {
 }
 
 #[test]
-fn a_holder_may_open_its_cell_twice() {
+fn a_holder_may_announce_two_writes_at_the_same_time() {
     grade("D-I2 Fencing", |t| {
         // A starts two writes at the same time, and announces its token for each.
         t.script(&fenced(&[A]), Fencing::default(), |w| {

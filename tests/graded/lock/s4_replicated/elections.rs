@@ -22,7 +22,7 @@ fn tokens_grow_from_leader_to_leader() {
 }
 
 #[test]
-fn a_new_leader_neither_forgets_a_lease_nor_begins_it_anew() {
+fn a_new_leader_keeps_a_lease_without_extending_it() {
     grade("D-I4 ReleaseLiveness", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
@@ -55,7 +55,7 @@ fn a_new_leader_neither_forgets_a_lease_nor_begins_it_anew() {
 }
 
 #[test]
-fn repeated_elections_do_not_keep_a_dead_holders_lock() {
+fn repeated_elections_dont_keep_a_crashed_holders_lock_alive() {
     grade("D-I4 ReleaseLiveness", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
@@ -79,7 +79,7 @@ fn repeated_elections_do_not_keep_a_dead_holders_lock() {
 }
 
 #[test]
-fn an_old_leader_that_wakes_up_ends_nobodys_lease() {
+fn an_old_leader_that_wakes_up_leaves_every_lease_alone() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
@@ -110,7 +110,7 @@ fn an_old_leader_that_wakes_up_ends_nobodys_lease() {
 }
 
 #[test]
-fn an_old_leader_says_no_to_no_holder() {
+fn an_old_leader_doesnt_reject_a_holders_renewal() {
     grade("D-I8 KeepAlive", |t| {
         t.script(&registered(&[A]), OneHolder, |w| {
             a_holds_at_one(w);
@@ -151,7 +151,7 @@ fn an_old_leader_says_no_to_no_holder() {
 }
 
 #[test]
-fn a_refused_writer_says_that_it_does_not_lead() {
+fn a_leader_whose_write_is_rejected_replies_with_notleader() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
@@ -212,7 +212,7 @@ fn a_refused_writer_says_that_it_does_not_lead() {
 }
 
 #[test]
-fn many_runs_of_leaders_on_the_register() {
+fn random_runs_with_leaders_and_the_register() {
     grade("D-I1 ServiceMutex", |t| {
         let faults = Faults { crash: 0.02, drift: 1.0, pause: 0.03, ..Faults::network() };
         let faults =
@@ -225,7 +225,7 @@ fn many_runs_of_leaders_on_the_register() {
 }
 
 #[test]
-fn a_renewal_moves_along_with_its_whole_time() {
+fn a_renewal_reaches_the_next_leader_with_its_full_ttl() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
@@ -246,7 +246,7 @@ fn a_renewal_moves_along_with_its_whole_time() {
 }
 
 #[test]
-fn every_lock_moves_to_the_next_leader() {
+fn the_next_leader_knows_about_every_lock() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             // The register has two records: one for a released lock, and one for a lock that's
@@ -287,7 +287,7 @@ fn every_lock_moves_to_the_next_leader() {
 }
 
 #[test]
-fn each_lease_moves_on_with_what_it_had_left() {
+fn the_next_leader_knows_how_much_time_each_lease_has_left() {
     grade("D-I4 ReleaseLiveness", |t| {
         // A has a long lease on `other`. B crashes while it holds `job`.
         t.script(&registered(&[A, B, C]), OneHolder, |w| {
@@ -326,7 +326,7 @@ fn each_lease_moves_on_with_what_it_had_left() {
 }
 
 #[test]
-fn whoever_asks_an_old_leader_gets_the_lock_from_the_new_one() {
+fn a_client_that_asks_an_old_leader_gets_the_lock_from_the_new_one() {
     grade("D-I4 ReleaseLiveness", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             leads(w, ONE);
@@ -379,7 +379,7 @@ fn without_checkpoints(scene: Scenario<Cast>) -> Scenario<Cast> {
 }
 
 #[test]
-fn an_old_leader_says_no_to_no_unlock() {
+fn an_old_leader_doesnt_reject_a_holders_unlock() {
     grade("D-I4 ReleaseLiveness", |t| {
         for taken in [false, true] {
             t.script(&without_checkpoints(registered(&[A, B])), OneHolder, |w| {
@@ -400,7 +400,7 @@ fn an_old_leader_says_no_to_no_unlock() {
 }
 
 #[test]
-fn an_old_leader_that_knows_another_holder_says_no_to_none() {
+fn an_old_leader_that_remembers_another_holder_doesnt_reject_the_real_one() {
     grade("D-I8 KeepAlive", |t| {
         t.script(&without_checkpoints(registered(&[A, B])), OneHolder, |w| {
             a_holds_at_two(w, true);

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn the_primary_answers_before_its_replica_has_heard() {
+fn the_primary_replies_before_its_replica_has_the_update() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&failover(&[A, B]), OneHolder, |w| {
             w.hold(ONE, TWO);
@@ -26,7 +26,7 @@ fn the_primary_answers_before_its_replica_has_heard() {
 }
 
 #[test]
-fn the_answer_leaves_before_the_update() {
+fn the_reply_is_sent_before_the_update() {
     grade("D-I1 ServiceMutex", |t| {
         // The primary crashes right after the first message that it sends.
         t.script(&failover(&[A, B]), (), |w| {
@@ -42,7 +42,7 @@ fn the_answer_leaves_before_the_update() {
 }
 
 #[test]
-fn a_promoted_replica_keeps_what_it_has_heard() {
+fn a_promoted_replica_keeps_the_leases_that_it_has_received() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&failover(&[A, B]), OneHolder, |w| {
             takes(w, A, FREE);
@@ -66,7 +66,7 @@ fn a_promoted_replica_keeps_what_it_has_heard() {
 }
 
 #[test]
-fn a_failover_in_the_gap_gives_the_lock_twice() {
+fn a_failover_before_the_update_grants_the_lock_twice() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&failover(&[A, B]), (), |w| {
             w.drop_next(ONE, TWO, 1);
@@ -110,7 +110,7 @@ fn asynchronous_failover_loses_locks() {
 }
 
 #[test]
-fn two_grants_of_one_moment_reach_the_replica() {
+fn two_simultaneous_grants_both_reach_the_replica() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&failover(&[A, B]), OneHolder, |w| {
             let other = Name::from("other");
@@ -130,7 +130,7 @@ fn two_grants_of_one_moment_reach_the_replica() {
 }
 
 #[test]
-fn the_replica_hears_what_stands_there_now() {
+fn the_replica_receives_the_current_lease() {
     grade("D-I3 Ownership", |t| {
         t.script(&failover(&[A, B, C]), OneHolder, |w| {
             takes(w, A, FREE);

@@ -108,7 +108,7 @@ fn a_release_waits_for_the_register_too() {
 }
 
 #[test]
-fn a_leader_that_cannot_write_grants_nothing() {
+fn a_leader_that_cant_write_doesnt_grant_anything() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             leads(w, ONE);
@@ -150,7 +150,7 @@ fn a_holder_asks_again_and_gets_the_same_grant() {
 }
 
 #[test]
-fn only_the_owner_renews_and_releases_at_a_leader() {
+fn a_leader_only_lets_the_owner_renew_and_release() {
     grade("D-I3 Ownership", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
@@ -187,7 +187,7 @@ fn only_the_owner_renews_and_releases_at_a_leader() {
 }
 
 #[test]
-fn an_ended_lease_is_none_to_a_leader() {
+fn a_leader_treats_an_expired_lease_as_absent() {
     grade("D-I7 NoResurrection", |t| {
         // A's lease expires while a checkpoint is being written, so nothing has freed the record
         // yet. Requests that arrive in the meantime are decided once the write finishes.
@@ -222,7 +222,7 @@ fn an_ended_lease_is_none_to_a_leader() {
 }
 
 #[test]
-fn a_late_renewal_is_refused_by_a_leader() {
+fn a_leader_rejects_a_late_renewal() {
     grade("D-I3 Ownership", |t| {
         // A's renewals arrive after its lease expired, when the lock is either free or held by B.
         for taken in [false, true] {
@@ -265,7 +265,7 @@ fn a_late_renewal_is_refused_by_a_leader() {
 }
 
 #[test]
-fn a_lock_is_free_a_ttl_after_its_last_renewal() {
+fn a_lock_is_free_one_ttl_after_its_last_renewal() {
     grade("D-I4 ReleaseLiveness", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
@@ -278,7 +278,7 @@ fn a_lock_is_free_a_ttl_after_its_last_renewal() {
 }
 
 #[test]
-fn a_copy_of_a_question_makes_no_lease_longer() {
+fn a_duplicate_request_doesnt_extend_a_lease() {
     grade("D-I4 ReleaseLiveness", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             // A duplicate of A's request arrives when most of the TTL has passed.
@@ -299,7 +299,7 @@ fn a_copy_of_a_question_makes_no_lease_longer() {
 }
 
 #[test]
-fn a_refused_renewal_loses_no_lock() {
+fn a_holder_keeps_its_lock_when_the_register_rejects_its_old_leader() {
     grade("D-I8 KeepAlive", |t| {
         t.script(&registered(&[A]), OneHolder, |w| {
             a_holds_at_one(w);
@@ -321,7 +321,7 @@ fn a_refused_renewal_loses_no_lock() {
 }
 
 #[test]
-fn a_leader_renews_for_the_time_that_it_is_asked_for() {
+fn a_leader_renews_for_the_requested_ttl() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             leads(w, ONE);
@@ -341,7 +341,7 @@ fn a_leader_renews_for_the_time_that_it_is_asked_for() {
 }
 
 #[test]
-fn a_late_renewal_makes_nobody_elses_lease_longer() {
+fn a_late_renewal_doesnt_extend_another_clients_lease() {
     grade("D-I4 ReleaseLiveness", |t| {
         // B's lease must not be extended at this leader or, if the leader crashes, at the next one.
         for leader_crashes in [false, true] {
@@ -376,7 +376,7 @@ fn a_late_renewal_makes_nobody_elses_lease_longer() {
 }
 
 #[test]
-fn a_leader_refuses_what_it_does_not_do() {
+fn a_leader_rejects_requests_that_it_doesnt_support() {
     grade("D-I1 ServiceMutex", |t| {
         // First check that the leader grants a request that it does support.
         t.script(&registered(&[A]), OneHolder, a_holds_at_one);
@@ -402,7 +402,7 @@ fn a_leader_refuses_what_it_does_not_do() {
 }
 
 #[test]
-fn a_grant_that_has_ended_is_not_made_again() {
+fn an_expired_grant_isnt_repeated() {
     grade("D-I2 Fencing", |t| {
         t.script(&registered(&[A]), OneHolder, a_holds_at_one);
 

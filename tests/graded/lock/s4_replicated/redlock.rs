@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_majority_holds_the_lock() {
+fn a_majority_grants_the_lock() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&redlock(&[A, B], &FIVE, ms(0)), OneHolder, |w| {
             takes(w, A, "the lock is free on all five servers");
@@ -37,7 +37,7 @@ fn three_of_five_are_enough_and_two_are_not() {
 }
 
 #[test]
-fn an_attempt_ends_when_no_majority_is_left() {
+fn an_attempt_fails_when_no_majority_is_possible() {
     grade("D-I4 ReleaseLiveness", |t| {
         // A holds the lock on three of the five servers, and B gets the other two.
         t.script(&redlock(&[A, B], &FIVE, ms(0)), OneHolder, |w| {
@@ -96,7 +96,7 @@ fn a_server_that_answers_twice_counts_once() {
 }
 
 #[test]
-fn the_belief_of_a_redlock_counts_from_the_sending() {
+fn redlocks_deadline_counts_from_when_the_requests_were_sent() {
     grade("D-I5 ConservativeClient", |t| {
         t.script(&redlock(&[A], &FIVE, ms(0)), OneHolder, |w| {
             for server in FIVE {
@@ -122,7 +122,7 @@ fn the_belief_of_a_redlock_counts_from_the_sending() {
 }
 
 #[test]
-fn a_majority_that_comes_too_late_is_given_back() {
+fn if_the_majority_arrives_too_late_the_lock_is_released() {
     grade("D-I5 ConservativeClient", |t| {
         gets_a_free_lock(t, &redlock(&[A], &FIVE, ms(0)), lock());
         t.script(&redlock(&[A], &FIVE, ms(0)), OneHolder, |w| {
@@ -143,7 +143,7 @@ fn a_majority_that_comes_too_late_is_given_back() {
 }
 
 #[test]
-fn a_server_that_forgot_is_silent_until_all_leases_have_ended() {
+fn a_restarted_server_is_silent_until_all_leases_have_expired() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&redlock(&[A, B], &THREE, TTL), OneHolder, |w| {
             let second = amnesia(w);
@@ -160,7 +160,7 @@ fn a_server_that_forgot_is_silent_until_all_leases_have_ended() {
 }
 
 #[test]
-fn the_silence_ends_after_just_that_time() {
+fn a_restarted_server_answers_as_soon_as_its_silent_period_ends() {
     grade("D-I4 ReleaseLiveness", |t| {
         t.script(&redlock(&[A], &THREE, ms(400)), OneHolder, |w| {
             w.run_for(ms(390));
@@ -179,7 +179,7 @@ fn the_silence_ends_after_just_that_time() {
 }
 
 #[test]
-fn redlock_without_the_delay_loses_locks() {
+fn redlock_loses_locks_without_delayed_restarts() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&redlock(&[A, B], &THREE, ms(0)), (), |w| {
             let second = amnesia(w);
@@ -199,14 +199,14 @@ fn redlock_without_the_delay_loses_locks() {
 }
 
 #[test]
-fn many_runs_of_redlock_with_the_delay() {
+fn random_runs_of_redlock_with_delayed_restarts() {
     grade("D-I1 ServiceMutex", |t| {
         t.swarm(&forgetful(TTL), OneHolder);
     });
 }
 
 #[test]
-fn a_majority_is_of_all_servers() {
+fn a_majority_means_a_majority_of_all_the_servers() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&redlock(&[A, B], &FIVE, ms(0)), OneHolder, |w| {
             for server in &FIVE[..2] {
@@ -291,7 +291,7 @@ fn answers_after_the_majority_change_nothing(t: &mut Test) {
 }
 
 #[test]
-fn a_redlock_goes_by_the_drift_it_was_given() {
+fn redlock_uses_the_configured_drift() {
     grade("D-I5 ConservativeClient", |t| {
         // With 10% drift, 1000 ms counts as 818 ms.
         t.script(&drifting(redlock(&[A], &FIVE, ms(0)), 100_000), OneHolder, |w| {
@@ -305,7 +305,7 @@ fn a_redlock_goes_by_the_drift_it_was_given() {
 }
 
 #[test]
-fn a_majority_at_its_very_deadline_is_too_late() {
+fn a_majority_that_answers_exactly_at_the_deadline_is_too_late() {
     grade("D-I5 ConservativeClient", |t| {
         gets_a_free_lock(t, &redlock(&[A], &THREE, ms(0)), lock());
         // 101 ms · 0.99 / 1.01 = 99 ms, and A's `patience` is 100 ms.
@@ -329,7 +329,7 @@ fn a_majority_at_its_very_deadline_is_too_late() {
 }
 
 #[test]
-fn an_answer_after_the_deadline_ends_the_attempt() {
+fn a_reply_after_the_deadline_ends_the_attempt() {
     grade("D-I5 ConservativeClient", |t| {
         gets_a_free_lock(t, &redlock(&[A], &THREE, ms(0)), lock());
         t.script(&redlock(&[A], &THREE, ms(0)), OneHolder, |w| {

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn many_runs_of_a_queue() {
+fn random_runs_with_a_queue() {
     grade("D-I6 NoHerd", |t| {
         let mut faults = Faults::network();
         (faults.drift, faults.late) = (1.0, 0.1);

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn the_one_who_came_first_is_next() {
+fn the_first_client_in_the_queue_is_next() {
     grade("D-I6 NoHerd", |t| {
         let (mut queue, name) = three_wait();
         for expected in ["a", "b", "c"] {
@@ -31,7 +31,7 @@ fn the_one_who_came_first_is_next() {
 }
 
 #[test]
-fn who_has_no_patience_left_is_not_served() {
+fn a_client_whose_time_is_up_doesnt_get_the_lock() {
     grade("D-I6 NoHerd", |t| {
         let (mut queue, name) = three_wait();
         next_at(&mut queue, 0, &name);
@@ -50,7 +50,7 @@ fn who_has_no_patience_left_is_not_served() {
 }
 
 #[test]
-fn all_who_lost_patience_leave_and_nobody_else() {
+fn only_clients_whose_time_is_up_leave_the_queue() {
     grade("D-I6 NoHerd", |t| {
         let (mut queue, name) = three_wait();
         let early = queue.impatient(at(99), &name).len();
@@ -85,7 +85,7 @@ fn all_who_lost_patience_leave_and_nobody_else() {
 }
 
 #[test]
-fn who_asks_again_keeps_the_place_and_the_deadline() {
+fn a_client_that_retries_keeps_its_place_and_its_deadline() {
     grade("D-I6 NoHerd", |t| {
         // Rejoin with a later deadline than before, and with an earlier one.
         for deadline in [900, 50] {
@@ -168,7 +168,7 @@ fn a_waiter_gets_the_token_of_its_grant() {
 }
 
 #[test]
-fn one_release_wakes_one() {
+fn one_release_notifies_one_client() {
     grade("D-I6 NoHerd", |t| {
         t.script(&sessions(&MANY), NoHerd::default(), |w| {
             let ids = line_up(w, &[B, C, D, E]);
@@ -190,7 +190,7 @@ fn one_release_wakes_one() {
 }
 
 #[test]
-fn fifty_wait_and_each_release_wakes_one() {
+fn with_fifty_clients_each_release_notifies_one() {
     grade("D-I6 NoHerd", |t| {
         let clients: Vec<Addr> = (1..=50).map(Addr).filter(|a| *a != SERVER).collect();
         t.script(&patient(sessions(&clients)), NoHerd::default(), |w| {
@@ -212,7 +212,7 @@ fn fifty_wait_and_each_release_wakes_one() {
 }
 
 #[test]
-fn an_ended_lease_passes_to_the_next() {
+fn an_expired_lease_passes_to_the_next_client() {
     grade("D-I4 ReleaseLiveness", |t| {
         let all = (ServiceMutex::default(), NoHerd::default());
         t.script(&sessions(&MANY), all.clone(), |w| {
@@ -237,7 +237,7 @@ fn an_ended_lease_passes_to_the_next() {
 }
 
 #[test]
-fn who_gave_up_waiting_is_passed_over() {
+fn a_client_that_has_stopped_waiting_is_skipped() {
     grade("D-I6 NoHerd", |t| {
         let all = (ServiceMutex::default(), NoHerd::default());
         t.script(&sessions(&MANY), all, |w| {
@@ -254,7 +254,7 @@ fn who_gave_up_waiting_is_passed_over() {
 }
 
 #[test]
-fn who_went_away_swallows_no_grant() {
+fn a_client_that_has_gone_away_doesnt_get_a_grant() {
     grade("D-I6 NoHerd", |t| {
         let all = (ServiceMutex::default(), NoHerd::default());
         t.script(&sessions(&MANY), all, |w| {
@@ -268,7 +268,7 @@ fn who_went_away_swallows_no_grant() {
 }
 
 #[test]
-fn who_died_waiting_costs_one_ttl() {
+fn a_client_that_crashed_in_the_queue_costs_one_ttl() {
     grade("D-I4 ReleaseLiveness", |t| {
         let all = (ServiceMutex::default(), NoHerd::default());
         t.script(&sessions(&MANY), all, |w| {
@@ -281,7 +281,7 @@ fn who_died_waiting_costs_one_ttl() {
 }
 
 #[test]
-fn a_client_of_the_server_waits_too() {
+fn a_client_that_calls_the_server_directly_can_wait_too() {
     grade("D-I6 NoHerd", |t| {
         t.script(&server(ServerConfig::default()), (), |w| {
             let long = Some(ms(3_000));
@@ -314,7 +314,7 @@ fn a_client_of_the_server_waits_too() {
 }
 
 #[test]
-fn a_plain_delete_serves_the_queue_too() {
+fn a_plain_delete_passes_the_lock_on_too() {
     grade("D-I6 NoHerd", |t| {
         t.script(&server(ServerConfig::default()), (), |w| {
             let long = Some(ms(3_000));
@@ -333,7 +333,7 @@ fn a_plain_delete_serves_the_queue_too() {
 }
 
 #[test]
-fn each_time_is_taken_as_it_was_given() {
+fn each_client_gets_its_own_ttl_and_waiting_time() {
     grade("D-I6 NoHerd", |t| {
         t.script(&server(ServerConfig::default()), (), |w| {
             // A plain SET never expires, so the only deadlines are the waiters'.
@@ -396,7 +396,7 @@ fn a_second_grant_has_a_token_of_its_own() {
 }
 
 #[test]
-fn all_that_ends_at_one_moment_is_seen() {
+fn a_lease_and_a_waiting_time_can_end_at_the_same_moment() {
     grade("D-I6 NoHerd", |t| {
         t.script(&server(ServerConfig::default()), (), |w| {
             // The lease of "a" expires at the same instant that "b" and "c" time out.

@@ -4,7 +4,7 @@
 use super::*;
 
 #[test]
-fn a_grant_after_a_wait_is_rechecked() {
+fn a_grant_after_a_wait_is_checked() {
     grade("D-I5 ConservativeClient", |t| {
         let checkers = (ServiceMutex::default(), ConservativeClient::default());
         t.script(&sessions(&MANY), checkers, |w| {
@@ -25,7 +25,7 @@ fn a_grant_after_a_wait_is_rechecked() {
 }
 
 #[test]
-fn a_recheck_counts_from_its_own_sending() {
+fn the_deadline_after_a_check_counts_from_when_the_check_was_sent() {
     grade("D-I5 ConservativeClient", |t| {
         // The reply to B's first renewal is slow, and its retries never reach the server.
         let checkers = (ServiceMutex::default(), ConservativeClient::default());
@@ -61,7 +61,7 @@ fn a_recheck_counts_from_its_own_sending() {
 }
 
 #[test]
-fn a_grant_that_came_too_late_is_no_grant() {
+fn a_waiters_grant_doesnt_count_if_it_arrives_after_its_deadline() {
     grade("D-I5 ConservativeClient", |t| {
         let checkers = (ServiceMutex::default(), ConservativeClient::default(), OneHolder);
         t.script(&sessions(&MANY), checkers, |w| {
@@ -107,7 +107,7 @@ fn a_lost_grant_is_asked_for_again() {
 }
 
 #[test]
-fn a_lost_recheck_is_sent_again() {
+fn a_lost_check_is_sent_again() {
     grade("D-I8 KeepAlive", |t| {
         let checkers = (ServiceMutex::default(), ConservativeClient::default());
         t.script(&sessions(&MANY), checkers, |w| {
@@ -126,7 +126,7 @@ fn a_lost_recheck_is_sent_again() {
 }
 
 #[test]
-fn an_unlock_while_confirming_gives_the_lock_back() {
+fn an_unlock_during_the_check_releases_the_lock() {
     grade("D-I4 ReleaseLiveness", |t| {
         let checkers = (ServiceMutex::default(), OneHolder);
         t.script(&sessions(&MANY), checkers, |w| {
@@ -152,7 +152,7 @@ fn an_unlock_while_confirming_gives_the_lock_back() {
 }
 
 #[test]
-fn a_full_queue_says_so() {
+fn a_full_queue_rejects_new_clients() {
     grade("D-I6 NoHerd", |t| {
         let scene = sessions(&MANY).configured(|_, cfg| {
             if let CastConfig::Server(cfg) = cfg {
@@ -178,7 +178,7 @@ fn a_full_queue_says_so() {
 }
 
 #[test]
-fn a_woken_waiter_looks_at_its_lease() {
+fn a_client_that_has_waited_checks_its_lease() {
     grade("D-I5 ConservativeClient", |t| {
         // After a long wait, the grant spends part of its TTL in flight.
         t.script(&sessions(&[A, B, C]), ConservativeClient::default(), |w| {
@@ -228,7 +228,7 @@ fn a_woken_waiter_looks_at_its_lease() {
 }
 
 #[test]
-fn a_second_grant_revives_nothing() {
+fn a_duplicate_grant_doesnt_change_anything_after_an_unlock() {
     grade("D-I5 ConservativeClient", |t| {
         // A duplicate of the grant arrives while B is releasing the lock.
         t.script(&sessions(&[A, B]), ConservativeClient::default(), |w| {
@@ -273,7 +273,7 @@ fn a_further_grant_changes_nothing_for_a_holder(t: &mut Test) {
 }
 
 #[test]
-fn a_confirmation_that_came_too_late_is_none() {
+fn a_confirmation_after_the_deadline_doesnt_count() {
     grade("D-I5 ConservativeClient", |t| {
         gets_a_free_lock(t, &sessions(&[A]), lock_waiting(ms(500)));
         t.script(&sessions(&[A]), ConservativeClient::default(), |w| {
@@ -363,7 +363,7 @@ fn the_check_that_is_answered_decides(t: &mut Test) {
 }
 
 #[test]
-fn whoever_was_granted_it_and_hears_no_more_is_told() {
+fn a_waiter_that_loses_contact_after_its_grant_gets_an_answer() {
     grade("D-I6 NoHerd", |t| {
         t.script(&sessions(&[A, B]), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
@@ -385,7 +385,7 @@ fn whoever_was_granted_it_and_hears_no_more_is_told() {
 }
 
 #[test]
-fn an_older_grant_that_comes_late_brings_no_token() {
+fn a_late_reply_with_an_older_grant_doesnt_change_the_token() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             takes(w, A, FREE);
@@ -427,7 +427,7 @@ fn an_older_grant_that_comes_late_brings_no_token() {
 }
 
 #[test]
-fn a_yes_to_a_later_grant_confirms_no_earlier_one() {
+fn confirming_a_later_grant_doesnt_confirm_an_earlier_one() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A, B, C]), Fencing::default(), |w| {
             let (id, c_token) = b_misses_its_turn(w);
@@ -456,7 +456,7 @@ fn a_yes_to_a_later_grant_confirms_no_earlier_one() {
 }
 
 #[test]
-fn a_confirmation_at_its_very_deadline_is_too_late() {
+fn a_confirmation_exactly_at_its_deadline_is_too_late() {
     grade("D-I5 ConservativeClient", |t| {
         gets_a_free_lock(t, &sessions(&[A]), lock_waiting(ms(500)));
 
@@ -475,7 +475,7 @@ fn a_confirmation_at_its_very_deadline_is_too_late() {
 }
 
 #[test]
-fn a_no_to_an_earlier_grant_ends_no_later_one() {
+fn a_rejection_for_an_earlier_grant_leaves_a_later_one_alone() {
     grade("D-I6 NoHerd", |t| {
         t.script(&fenced(&[A, B, C]), Fencing::default(), |w| {
             let (id, _) = b_misses_its_turn(w);
@@ -515,7 +515,7 @@ fn only_an_answer_about_the_present_grant_counts(t: &mut Test) {
 }
 
 #[test]
-fn whoever_may_wait_gets_a_free_lock_from_a_leader_too() {
+fn a_client_that_is_willing_to_wait_gets_a_free_lock_from_a_leader() {
     grade("D-I8 KeepAlive", |t| {
         // The leader from stage 4 has no queue, but the session still checks its grant.
         t.script(&registered(&[A]), OneHolder, |w| {
@@ -528,7 +528,7 @@ fn whoever_may_wait_gets_a_free_lock_from_a_leader_too() {
 }
 
 #[test]
-fn one_no_is_enough_for_whoever_has_waited() {
+fn one_rejected_check_ends_the_wait() {
     grade("D-I6 NoHerd", |t| {
         // B's first renewal is lost. The second arrives when the server has forgotten its leases.
         t.script(&sessions(&[A, B]), ConservativeClient::default(), |w| {

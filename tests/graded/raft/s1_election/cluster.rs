@@ -76,7 +76,7 @@ fn a_leader_that_is_cut_off_is_replaced() {
 }
 
 #[test]
-fn a_late_vote_elects_nobody() {
+fn a_late_vote_does_not_count() {
     grade("G-I1 ElectionSafety", |t| {
         t.script(&manual(1, &THREE), ElectionSafety::default(), |w| {
             w.hold_all();
@@ -141,7 +141,7 @@ fn votes_of_two_elections_do_not_add_up() {
 }
 
 #[test]
-fn the_same_vote_twice_is_one() {
+fn a_duplicate_vote_counts_once() {
     grade("G-I1 ElectionSafety", |t| {
         t.script(&manual(1, &FIVE), ElectionSafety::default(), |w| {
             w.duplicate_next(S2, S1, ms(3));
@@ -168,7 +168,7 @@ fn the_same_vote_twice_is_one() {
 }
 
 #[test]
-fn a_refused_candidate_holds_nobody_up() {
+fn a_rejected_candidate_does_not_delay_the_election() {
     grade("G-I10 StableLeader", |t| {
         // S1 has the shortest timeout and a log with which it cannot win.
         let mut scene = staggered(1, &[(S1, 150), (S2, 250), (S3, 350)]);
@@ -192,7 +192,7 @@ fn a_refused_candidate_holds_nobody_up() {
 }
 
 #[test]
-fn a_voter_waits_for_its_candidate() {
+fn a_voter_gives_its_candidate_time_to_win() {
     grade("G-I10 StableLeader", |t| {
         let mut scene = staggered(1, &[(S1, 150), (S2, 160), (S3, 350)]);
         scene.delay = ms(6)..ms(7);
@@ -210,7 +210,7 @@ fn a_voter_waits_for_its_candidate() {
 }
 
 #[test]
-fn candidates_that_collide_stand_at_different_times() {
+fn after_a_split_vote_the_next_elections_start_at_different_times() {
     grade("G-I10 StableLeader", |t| {
         t.script(&cluster(1, &THREE), ElectionSafety::default(), |w| {
             for (server, draw) in [(S1, 170), (S2, 230), (S3, 290)] {
@@ -233,7 +233,7 @@ fn candidates_that_collide_stand_at_different_times() {
 }
 
 #[test]
-fn a_stale_leader_keeps_nobody_from_standing() {
+fn a_stale_leader_does_not_prevent_an_election() {
     grade("G-I10 StableLeader", |t| {
         let scene = staggered(1, &[(S1, 150), (S2, 250), (S3, 350)]);
         t.script(&scene, ElectionSafety::default(), |w| {

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_vote_goes_to_an_up_to_date_log() {
+fn a_vote_goes_only_to_an_up_to_date_log() {
     grade("Figure 2", |t| {
         for own in logs(3, 3) {
             for index in 0..=4 {
@@ -60,7 +60,7 @@ fn one_vote_in_a_term() {
 }
 
 #[test]
-fn a_vote_asks_for_no_membership() {
+fn a_vote_does_not_depend_on_the_members_in_the_log() {
     grade("Figure 2", |t| {
         let cases: [(&str, &[Addr], Addr); 3] = [
             ("S4 has joined, but S1's log does not say so yet", &THREE, S4),
@@ -90,7 +90,7 @@ fn a_vote_asks_for_no_membership() {
 }
 
 #[test]
-fn a_refusal_leaves_the_timer_alone() {
+fn refusing_a_vote_does_not_change_the_election_timer() {
     grade("Figure 2", |t| {
         for term in 1..=3 {
             let mut voter = one(&THREE, &[]);
@@ -162,7 +162,7 @@ fn a_candidate_asks_all_others() {
 }
 
 #[test]
-fn a_candidate_counts_servers_not_votes() {
+fn a_candidate_counts_servers_not_replies() {
     grade("Figure 2", |t| {
         for servers in [&FIVE[..], &FIVE[..4], &THREE[..]] {
             let others = &servers[1..servers.len().min(4)];
@@ -239,7 +239,7 @@ fn parts(t: &mut sim::Test) -> [(&'static str, One); 3] {
 }
 
 #[test]
-fn a_later_term_makes_a_follower() {
+fn a_later_term_turns_any_server_into_a_follower() {
     grade("Figure 2", |t| {
         let messages = [
             ("a refused vote", vote(4, false), None),

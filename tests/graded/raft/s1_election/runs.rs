@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn every_order_of_two_elections() {
+fn every_order_of_events_with_two_elections() {
     grade("G-I1 ElectionSafety", |t| {
         works_without_faults(t, 1);
         let scope = Scope::new()
@@ -15,7 +15,7 @@ fn every_order_of_two_elections() {
 }
 
 #[test]
-fn every_order_after_a_lost_election() {
+fn every_order_of_events_after_a_lost_election() {
     grade("G-I1 ElectionSafety", |t| {
         works_without_faults(t, 1);
         let scope = Scope::new()
@@ -40,7 +40,7 @@ const HEALED: Duration = ms(2_700);
 const LASTS: Duration = ms(3_000);
 
 #[test]
-fn many_elections_with_a_bad_network() {
+fn random_elections_with_a_bad_network() {
     grade("G-I1 ElectionSafety", |t| {
         let mut faults = Faults::network();
         (faults.drop, faults.duplicate, faults.late) = (0.08, 0.08, 0.15);

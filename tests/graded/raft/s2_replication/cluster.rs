@@ -43,7 +43,7 @@ fn three_servers_agree_on_a_log() {
 }
 
 #[test]
-fn a_second_leader_goes_on_with_the_log() {
+fn a_second_leader_continues_the_log() {
     grade("G-I13 Progress", |t| {
         t.script(&manual(2, &THREE), (Safety::default(), Told::default()), |w| {
             let watches = THREE.map(|s| w.op(s, Op::Watch));
@@ -81,7 +81,7 @@ fn s3_comes_back(w: &mut Play) {
 }
 
 #[test]
-fn an_old_entry_on_a_majority_is_not_committed() {
+fn copies_alone_do_not_commit_an_entry_from_an_earlier_term_figure_8() {
     grade("G-I5 StateMachineSafety", |t| {
         let invariants = (StateMachineSafety::default(), LogMatching::default());
         t.script(&manual(2, &THREE), invariants, |w| {
@@ -106,7 +106,7 @@ fn an_old_entry_on_a_majority_is_not_committed() {
 }
 
 #[test]
-fn an_old_entry_is_committed_with_a_new_one() {
+fn an_entry_from_an_earlier_term_is_committed_along_with_a_new_one() {
     grade("G-I4 LeaderCompleteness", |t| {
         let invariants = (LeaderCompleteness::default(), StateMachineSafety::default());
         t.script(&manual(2, &THREE), invariants, |w| {
@@ -182,7 +182,7 @@ fn a_heartbeat_commits_no_more_than_it_proves() {
 }
 
 #[test]
-fn a_refused_request_commits_nothing() {
+fn a_rejected_request_does_not_commit_anything() {
     grade("G-I5 StateMachineSafety", |t| {
         t.script(&manual(2, &THREE), StateMachineSafety::default(), |w| {
             a_divergent_log(w);
@@ -210,7 +210,7 @@ fn a_refused_request_commits_nothing() {
 }
 
 #[test]
-fn a_late_request_shortens_no_log() {
+fn a_late_request_does_not_shorten_the_log() {
     grade("G-I4 LeaderCompleteness", |t| {
         let invariants = (LeaderCompleteness::default(), StateMachineSafety::default());
         t.script(&manual(2, &THREE), invariants, |w| {
@@ -274,7 +274,7 @@ fn an_old_leader_keeps_nobody_from_standing(t: &mut sim::Test) {
 }
 
 #[test]
-fn a_late_request_of_an_old_leader_is_refused() {
+fn a_late_request_from_an_old_leader_is_rejected() {
     grade("G-I3 LogMatching", |t| {
         an_old_leader_keeps_nobody_from_standing(t);
         t.script(&manual(2, &THREE), Safety::default(), |w| {
@@ -302,7 +302,7 @@ fn a_late_request_of_an_old_leader_is_refused() {
 }
 
 #[test]
-fn an_answer_of_an_older_term_counts_for_nothing() {
+fn a_reply_from_an_earlier_term_does_not_count() {
     grade("G-I6 Monotonic", |t| {
         t.script(&manual(2, &FIVE), (MatchIndex::default(), LeaderCompleteness::default()), |w| {
             elect(w, S1);
@@ -356,7 +356,7 @@ fn an_answer_of_an_older_term_counts_for_nothing() {
 }
 
 #[test]
-fn entries_of_a_lost_leader_give_way() {
+fn an_old_leaders_uncommitted_entries_are_replaced() {
     grade("G-I3 LogMatching", |t| {
         t.script(&manual(2, &FIVE), (Safety::default(), Told::default()), |w| {
             // Each of three leaders leaves entries that no other server has.

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_deposed_leader_is_refused() {
+fn a_deposed_leader_is_rejected() {
     grade("Figure 2", |t| {
         let mut follower = one(S2, &THREE, &[1, 2]);
         let sent = follower.hear(S1, append(1, (1, 1), Vec::new(), 0));

@@ -46,7 +46,7 @@ fn figure_2(log: &[u64], leader: &[u64], prev: usize, n: usize) -> (Vec<u64>, Op
 }
 
 #[test]
-fn a_follower_keeps_what_matches() {
+fn a_follower_keeps_the_entries_that_match() {
     grade("Figure 2", |t| {
         // A failure is easiest to understand if the leader has all of the follower's entries.
         let mut pairs = pairs(4);
@@ -142,7 +142,7 @@ fn follower_case(
 }
 
 #[test]
-fn requests_come_in_any_order() {
+fn requests_arrive_in_any_order() {
     grade("Figure 2", |t| {
         for (leader, log) in pairs(3) {
             let all = entries(1, &leader);
@@ -246,7 +246,7 @@ fn a_leader_commits_what_a_majority_has() {
 }
 
 #[test]
-fn a_leader_counts_answers_of_its_own_term() {
+fn a_leader_only_counts_replies_from_its_own_term() {
     grade("Figure 2", |t| {
         let mut leader = leader_of(&FIVE, &[1, 1]);
         leader.ask(Op::Propose("new".into()));

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn every_order_of_requests_and_answers() {
+fn every_order_of_requests_and_replies() {
     grade("G-I5 StateMachineSafety", |t| {
         works_without_faults(t, 2);
         // S1 leads, and x is in flight. Messages may arrive twice, and S2 may start an election.
@@ -21,7 +21,7 @@ fn every_order_of_requests_and_answers() {
 }
 
 #[test]
-fn every_order_around_figure_8() {
+fn every_order_of_events_around_figure_8() {
     grade("G-I4 LeaderCompleteness", |t| {
         works_without_faults(t, 2);
         let scope = Scope::new().budget(Budget { fires: 2, ..Budget::default() }).only_timers(
@@ -47,7 +47,7 @@ const HEALED: Duration = ms(2_700);
 const LASTS: Duration = ms(500);
 
 #[test]
-fn many_logs_over_a_bad_network() {
+fn random_runs_with_a_bad_network() {
     grade("G-I5 StateMachineSafety", |t| {
         let mut faults = Faults::network();
         (faults.drop, faults.duplicate, faults.late) = (0.05, 0.08, 0.1);

@@ -28,7 +28,7 @@ fn three_servers_with_disks_agree() {
 }
 
 #[test]
-fn a_restart_forgets_nothing() {
+fn a_restart_loses_nothing() {
     grade("G-I7 DurableVote", |t| {
         t.script(&manual(3, &THREE), (Safety::default(), Told::default()), |w| {
             elect(w, S1);
@@ -90,7 +90,7 @@ fn a_restart_forgets_nothing() {
 }
 
 #[test]
-fn a_vote_survives_a_crash_at_any_effect() {
+fn a_vote_survives_a_crash_at_any_moment() {
     grade("G-I7 DurableVote", |t| {
         for older in [false, true] {
             for k in 0..EFFECTS {
@@ -136,7 +136,7 @@ fn lead_or_lose(w: &mut Play, server: Addr, term: Term) {
 }
 
 #[test]
-fn a_candidate_that_crashes_has_voted() {
+fn a_candidate_that_crashes_has_voted_for_itself() {
     grade("G-I7 DurableVote", |t| {
         for k in 0..EFFECTS {
             let invariants =
@@ -156,7 +156,7 @@ fn a_candidate_that_crashes_has_voted() {
 }
 
 #[test]
-fn what_is_acknowledged_survives_a_crash_at_any_effect() {
+fn acknowledged_entries_survive_a_crash_at_any_moment() {
     grade("G-I4 LeaderCompleteness", |t| {
         for k in 0..EFFECTS {
             for texts in [1, 3] {
@@ -191,7 +191,7 @@ fn what_is_acknowledged_survives_a_crash_at_any_effect() {
 }
 
 #[test]
-fn an_answer_waits_for_the_disk() {
+fn a_reply_waits_for_the_disk() {
     grade("G-I7 DurableVote", |t| {
         t.script(&manual(3, &THREE), Safety::default(), |w| {
             elect(w, S1);
@@ -258,7 +258,7 @@ fn one_request_is_one_sync(t: &mut sim::Test) {
 }
 
 #[test]
-fn a_leader_that_crashes_at_any_effect_loses_nothing() {
+fn a_leader_that_crashes_at_any_moment_loses_nothing() {
     grade("G-I4 LeaderCompleteness", |t| {
         for k in 0..EFFECTS {
             let invariants = (
@@ -291,7 +291,7 @@ fn a_leader_that_crashes_at_any_effect_loses_nothing() {
 }
 
 #[test]
-fn what_was_overwritten_does_not_come_back() {
+fn overwritten_entries_do_not_come_back() {
     grade("G-I3 LogMatching", |t| {
         for k in 0..EFFECTS {
             t.script(&manual(3, &FIVE), Safety::default(), |w| {
@@ -331,7 +331,7 @@ fn what_was_overwritten_does_not_come_back() {
 }
 
 #[test]
-fn an_old_entry_on_a_majority_is_not_committed_after_crashes() {
+fn figure_8_with_crashes() {
     grade("G-I5 StateMachineSafety", |t| {
         let invariants = (StateMachineSafety::default(), LogMatching::default());
         t.script(&manual(3, &THREE), invariants, |w| {
@@ -367,7 +367,7 @@ fn an_old_entry_on_a_majority_is_not_committed_after_crashes() {
 }
 
 #[test]
-fn a_majority_that_crashes_keeps_what_was_committed() {
+fn committed_entries_survive_when_a_majority_crashes() {
     grade("G-I4 LeaderCompleteness", |t| {
         let invariants = (LeaderCompleteness::default(), StateMachineSafety::default());
         t.script(&manual(3, &FIVE), invariants, |w| {

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_torn_record_is_dropped_for_good() {
+fn a_torn_record_is_removed_for_good() {
     grade("G-I7 DurableVote", |t| {
         for whole in 0..=2 {
             for torn in [0, 1, 5, 9, 12, usize::MAX] {
@@ -133,7 +133,7 @@ fn what_follows_a_torn_record_is_read(t: &mut sim::Test) {
 }
 
 #[test]
-fn an_old_word_of_the_disk_counts_for_nothing() {
+fn a_late_confirmation_from_the_disk_does_not_count() {
     grade("G-I6 Monotonic", |t| {
         t.script(&manual(3, &THREE), MatchIndex::default(), |w| {
             elect(w, S1);
@@ -195,7 +195,7 @@ fn an_old_word_of_the_disk_counts_for_nothing() {
 }
 
 #[test]
-fn a_failed_sync_is_not_tried_again() {
+fn a_failed_sync_is_not_repeated() {
     grade("G-I7 DurableVote", |t| {
         for skip in 0..3 {
             t.script(&manual(3, &THREE), Safety::default(), |w| {

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn every_crash_around_a_vote() {
+fn a_crash_at_every_moment_around_a_vote() {
     grade("G-I7 DurableVote", |t| {
         works_without_faults(t, 3);
         let scope = Scope::new()
@@ -20,7 +20,7 @@ fn every_crash_around_a_vote() {
 }
 
 #[test]
-fn every_crash_around_an_entry() {
+fn a_crash_at_every_moment_around_a_new_entry() {
     grade("G-I4 LeaderCompleteness", |t| {
         works_without_faults(t, 3);
         let scope = Scope::new()
@@ -45,7 +45,7 @@ const HEALED: Duration = ms(2_700);
 const LASTS: Duration = ms(500);
 
 #[test]
-fn many_crashes() {
+fn random_runs_with_crashes() {
     grade("G-I7 DurableVote", |t| {
         let mut faults = Faults::all();
         (faults.drop, faults.late) = (0.03, 0.05);

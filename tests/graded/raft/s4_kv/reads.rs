@@ -21,7 +21,7 @@ fn answered(round: u64, index: u64) -> Msg {
 }
 
 #[test]
-fn a_read_waits_for_answers_to_a_later_round() {
+fn a_read_waits_for_replies_to_a_later_round() {
     grade("G-I8 Linearizable", |t| {
         let mut one = leads_alone(4);
         one.ask(KvOp::Write(write(1, 1, add("x", "no quorum has this"))));
@@ -67,7 +67,7 @@ fn a_read_waits_for_answers_to_a_later_round() {
 }
 
 #[test]
-fn a_read_counts_voters_once() {
+fn a_read_needs_replies_from_a_majority_of_the_voters() {
     grade("G-I8 Linearizable", |t| {
         let mut one: Alone<Kv> = Alone::boot(S1, diskless(kv(4, &FIVE)));
         one.fire(ELECTION);
@@ -127,7 +127,7 @@ fn half_the_voters_confirm_no_read(t: &mut sim::Test) {
 }
 
 #[test]
-fn a_conflict_answers_a_round_too() {
+fn a_conflict_also_counts_as_a_reply_to_a_round() {
     grade("G-I8 Linearizable", |t| {
         // S2's log is shorter than S1's, so it rejects the request. That still shows that S1
         // reached it.
@@ -205,7 +205,7 @@ fn a_new_leader_that_has_committed_nothing(w: &mut Shop) {
 }
 
 #[test]
-fn a_new_leader_knows_what_was_committed_before_it_answers() {
+fn a_new_leader_only_answers_reads_once_it_knows_what_is_committed() {
     grade("G-I8 Linearizable", |t| {
         t.script(&stores_by_hand(4, &THREE), Linearizable, |w| {
             a_new_leader_that_has_committed_nothing(w);
@@ -257,7 +257,7 @@ fn a_new_leader_knows_what_was_committed_before_it_answers() {
 }
 
 #[test]
-fn a_leader_that_was_replaced_answers_no_read() {
+fn a_leader_that_was_replaced_does_not_answer_reads() {
     grade("G-I8 Linearizable", |t| {
         t.script(&stores_by_hand(4, &THREE), Linearizable, |w| {
             elect(w, S1);
@@ -314,7 +314,7 @@ fn a_leader_that_was_replaced_answers_no_read() {
 }
 
 #[test]
-fn a_read_does_not_join_a_round_that_has_begun() {
+fn a_read_does_not_join_a_round_that_has_already_started() {
     grade("G-I8 Linearizable", |t| {
         t.script(&stores_by_hand(4, &THREE), Linearizable, |w| {
             elect(w, S1);
@@ -385,7 +385,7 @@ fn answers_from_before_a_restart_confirm_nothing(t: &mut sim::Test) {
 }
 
 #[test]
-fn answers_of_an_earlier_reign_confirm_nothing() {
+fn replies_from_an_earlier_term_do_not_confirm_a_read() {
     grade("G-I8 Linearizable", |t| {
         answers_from_before_a_restart_confirm_nothing(t);
         t.script(&stores_by_hand(4, &THREE), Linearizable, |w| {
@@ -466,7 +466,7 @@ fn pass_new(w: &mut Shop, from: Addr, old: &impl Fn(&Msg) -> bool) {
 }
 
 #[test]
-fn a_slow_disk_delays_answers_and_no_more() {
+fn a_slow_disk_only_delays_replies() {
     grade("G-I8 Linearizable", |t| {
         let all = (Linearizable, ExactlyOnce::default());
         t.script(&stores_by_hand(4, &THREE), all, |w| {
@@ -501,7 +501,7 @@ fn a_slow_disk_delays_answers_and_no_more() {
 }
 
 #[test]
-fn every_order_of_a_read_after_an_election() {
+fn every_order_of_events_with_a_read_after_an_election() {
     grade("G-I8 Linearizable", |t| {
         // Explore the two reads separately. A read at the old leader and one at the new leader
         // don't share any messages, and exploring both together takes ten times as long.
@@ -546,7 +546,7 @@ fn every_order_of_a_read_at(t: &mut sim::Test, reader: Addr) {
 
 /// Sends one read to a [`dist_raft::Raft`] without a store, which responds with an index.
 #[test]
-fn a_read_is_told_an_index() {
+fn a_read_gets_the_commit_index() {
     grade("G-I8 Linearizable", |t| {
         t.script(&manual(4, &THREE), FreshReads::default(), |w| {
             elect(w, S1);

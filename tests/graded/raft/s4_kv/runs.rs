@@ -8,7 +8,7 @@ const HEALED: Duration = ms(2_700);
 const LASTS: Duration = ms(300);
 
 #[test]
-fn many_clients_and_all_faults() {
+fn random_runs_with_several_clients_and_all_faults() {
     grade("G-I8 Linearizable", |t| {
         let mut faults = Faults::all();
         (faults.drop, faults.late) = (0.04, 0.06);

@@ -156,7 +156,7 @@ fn no_client_is_forgotten(t: &mut sim::Test) {
 }
 
 #[test]
-fn an_answer_goes_to_the_write_of_its_term() {
+fn a_client_gets_the_reply_to_its_own_write() {
     grade("G-I8 Linearizable", |t| {
         let mut one = leads_alone(4);
         t.same(
@@ -217,7 +217,7 @@ fn a_write_may_be_committed_by_the_next_leader(t: &mut sim::Test) {
 }
 
 #[test]
-fn a_batch_is_answered_one_by_one() {
+fn each_write_in_a_batch_gets_its_own_reply() {
     grade("G-I8 Linearizable", |t| {
         let mut one = leads_alone(4);
         let ask = |one: &mut Alone<Kv>, client, text| {
@@ -294,7 +294,7 @@ fn a_store_serves_its_clients() {
 }
 
 #[test]
-fn a_store_comes_back_after_restarts() {
+fn the_store_survives_restarts() {
     grade("G-I9 ExactlyOnce", |t| {
         let all = (Linearizable, ExactlyOnce::default(), Content::default());
         t.script(&stores_by_hand(4, &THREE), all, |w| {
@@ -317,7 +317,7 @@ fn a_store_comes_back_after_restarts() {
 }
 
 #[test]
-fn a_retry_at_the_next_leader_is_done_once() {
+fn a_write_that_is_repeated_at_the_next_leader_takes_effect_once() {
     grade("G-I9 ExactlyOnce", |t| {
         let all = (Linearizable, ExactlyOnce::default());
         t.script(&stores_by_hand(4, &THREE), all, |w| {
@@ -353,7 +353,7 @@ fn a_retry_at_the_next_leader_is_done_once() {
 }
 
 #[test]
-fn a_write_that_is_asked_twice_at_once_is_done_once() {
+fn a_write_that_is_sent_twice_at_the_same_time_takes_effect_once() {
     grade("G-I9 ExactlyOnce", |t| {
         let all = (Linearizable, ExactlyOnce::default());
         t.script(&stores_by_hand(4, &THREE), all, |w| {
@@ -400,7 +400,7 @@ fn a_write_that_is_asked_twice_at_once_is_done_once() {
 }
 
 #[test]
-fn a_write_of_a_lost_leader_is_done_where_it_is_asked_again() {
+fn a_write_that_was_lost_with_its_leader_takes_effect_when_resent() {
     grade("G-I9 ExactlyOnce", |t| {
         let all = (Linearizable, ExactlyOnce::default());
         t.script(&stores_by_hand(4, &THREE), all, |w| {

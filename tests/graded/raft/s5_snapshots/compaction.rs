@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn logs_are_cut_short_while_all_is_well() {
+fn logs_are_compacted_when_nothing_fails() {
     grade("G-I12 SnapshotLabel", |t| {
         t.script(&compacting(3), all(), |w| {
             elect(w, S1);
@@ -27,7 +27,7 @@ fn logs_are_cut_short_while_all_is_well() {
 }
 
 #[test]
-fn a_server_that_was_away_is_sent_a_snapshot() {
+fn a_server_that_lags_behind_gets_a_snapshot() {
     grade("G-I12 SnapshotLabel", |t| {
         t.script(&compacting(4), all(), |w| {
             elect(w, S1);
@@ -60,7 +60,7 @@ fn a_server_that_was_away_is_sent_a_snapshot() {
 }
 
 #[test]
-fn a_client_is_remembered_in_a_snapshot() {
+fn a_snapshot_contains_the_sessions() {
     grade("G-I9 ExactlyOnce", |t| {
         t.script(&compacting(4), all(), |w| {
             elect(w, S1);
@@ -91,7 +91,7 @@ fn a_client_is_remembered_in_a_snapshot() {
 }
 
 #[test]
-fn a_client_is_remembered_after_restarts() {
+fn the_sessions_survive_restarts() {
     grade("G-I9 ExactlyOnce", |t| {
         t.script(&compacting(3), all(), |w| {
             elect(w, S1);
@@ -119,7 +119,7 @@ fn a_client_is_remembered_after_restarts() {
 }
 
 #[test]
-fn entries_behind_a_snapshot_survive_a_restart() {
+fn entries_after_a_snapshot_survive_a_restart() {
     grade("G-I4 LeaderCompleteness", |t| {
         t.script(&compacting(5), all(), |w| {
             elect(w, S1);
@@ -141,7 +141,7 @@ fn entries_behind_a_snapshot_survive_a_restart() {
 }
 
 #[test]
-fn a_compaction_is_cut_off_at_any_effect() {
+fn a_crash_at_any_moment_of_a_compaction() {
     grade("G-I4 LeaderCompleteness", |t| {
         for k in 0..EFFECTS {
             t.script(&compacting(3), all(), |w| {
@@ -178,7 +178,7 @@ fn a_compaction_is_cut_off_at_any_effect() {
 }
 
 #[test]
-fn a_log_and_its_snapshot_are_never_both_gone() {
+fn each_entry_is_in_the_log_or_in_the_snapshot() {
     grade("G-I4 LeaderCompleteness", |t| {
         for k in 0..EFFECTS {
             t.script(&compacting(3), all(), |w| {
@@ -273,7 +273,7 @@ fn a_snapshot_is_sent_on(t: &mut sim::Test) {
 }
 
 #[test]
-fn a_leader_whose_log_is_empty_leads() {
+fn a_leader_may_have_its_whole_log_in_the_snapshot() {
     grade("G-I10 StableLeader", |t| {
         a_server_lives_on_what_it_was_sent(t);
         a_snapshot_is_sent_on(t);
@@ -297,7 +297,7 @@ fn a_leader_whose_log_is_empty_leads() {
 
 /// If two writes weren't synced, it's possible that only the first one survives a crash.
 #[test]
-fn half_of_a_compaction_drops_no_entry() {
+fn a_half_finished_compaction_does_not_lose_entries() {
     grade("G-I4 LeaderCompleteness", |t| {
         for k in 0..EFFECTS {
             t.script(&manual(5, &THREE), Safety::default(), |w| {

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn an_installation_is_cut_off_at_any_effect() {
+fn a_crash_at_any_moment_of_an_installation() {
     grade("G-I12 SnapshotLabel", |t| {
         for k in 0..EFFECTS {
             t.script(&none_by(&[S3], compacting(4)), all(), |w| {
@@ -31,7 +31,7 @@ fn an_installation_is_cut_off_at_any_effect() {
 }
 
 #[test]
-fn a_log_that_a_snapshot_replaced_is_gone_for_good() {
+fn a_log_that_a_snapshot_has_replaced_does_not_come_back() {
     grade("G-I7 DurableVote", |t| {
         for k in 0..EFFECTS {
             t.script(&compacting(6), all(), |w| {
@@ -74,7 +74,7 @@ fn a_log_that_a_snapshot_replaced_is_gone_for_good() {
 }
 
 #[test]
-fn a_full_window_hides_no_compaction() {
+fn a_follower_that_was_cut_off_for_a_long_time_gets_a_snapshot() {
     grade("G-I10 StableLeader", |t| {
         t.script(&compacting(4), all(), |w| {
             elect(w, S1);
@@ -110,7 +110,7 @@ fn a_full_window_hides_no_compaction() {
 }
 
 #[test]
-fn a_snapshot_that_comes_late_turns_nothing_back() {
+fn a_late_snapshot_does_not_roll_the_state_back() {
     grade("G-I12 SnapshotLabel", |t| {
         t.script(&compacting(4), all(), |w| {
             elect(w, S1);
@@ -192,7 +192,7 @@ fn a_snapshot_that_comes_late_turns_nothing_back() {
 }
 
 #[test]
-fn a_copy_of_a_snapshot_turns_nothing_back() {
+fn a_duplicate_snapshot_does_not_roll_the_state_back() {
     grade("G-I12 SnapshotLabel", |t| {
         t.script(&in_one_piece(4), all(), |w| {
             elect(w, S1);
@@ -232,7 +232,7 @@ fn a_copy_of_a_snapshot_turns_nothing_back() {
 }
 
 #[test]
-fn what_stands_behind_a_snapshot_that_matches_is_kept() {
+fn acknowledged_entries_after_a_matching_snapshot_stay() {
     grade("G-I4 LeaderCompleteness", |t| {
         t.script(&in_one_piece(6), all(), |w| {
             elect(w, S1);
@@ -293,7 +293,7 @@ fn give(w: &mut Shop, from: Addr, to: Addr, which: impl Fn(&Msg) -> bool) -> boo
 }
 
 #[test]
-fn a_copy_of_a_snapshot_after_a_restart_drops_no_entry() {
+fn a_duplicate_snapshot_does_not_delete_entries_after_a_restart() {
     grade("G-I4 LeaderCompleteness", |t| {
         t.script(&in_one_piece(6), all(), |w| {
             elect(w, S1);
@@ -323,7 +323,7 @@ fn a_copy_of_a_snapshot_after_a_restart_drops_no_entry() {
 }
 
 #[test]
-fn pieces_are_lost_and_leaders_change() {
+fn chunks_are_lost_and_leaders_change() {
     grade("G-I12 SnapshotLabel", |t| {
         for lost in 0..5 {
             t.script(&compacting(4), all(), |w| {
@@ -358,7 +358,7 @@ fn pieces_are_lost_and_leaders_change() {
 }
 
 #[test]
-fn logs_of_different_lengths_meet_at_the_boundary() {
+fn servers_with_snapshots_of_different_ages_agree() {
     grade("G-I3 LogMatching", |t| {
         // The servers take snapshots at different times, so a request can start before, at or after
         // the end of a snapshot.

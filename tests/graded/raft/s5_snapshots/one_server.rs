@@ -22,7 +22,7 @@ fn all_in_a_snapshot(t: &mut sim::Test) -> One {
 }
 
 #[test]
-fn a_snapshot_takes_the_place_of_the_log() {
+fn a_snapshot_replaces_a_prefix_of_the_log() {
     grade("G-I12 SnapshotLabel", |t| {
         let mut one = follower(&[1, 1, 2, 2, 3], 4);
         t.same(compact(&mut one, 2), vec![Ret::Compacted], "the reply to Compact");
@@ -90,7 +90,7 @@ fn a_snapshot_takes_the_place_of_the_log() {
 }
 
 #[test]
-fn the_boundary_has_a_term() {
+fn the_term_of_the_snapshots_last_entry_is_known() {
     grade("G-I3 LogMatching", |t| {
         let matched_to = |one: &mut One, msg| match one.hear(S1, msg).pop() {
             Some((_, Msg::Appended(m))) => acknowledged(&Msg::Appended(m)).map(|(_, i)| i.0),
@@ -167,7 +167,7 @@ fn a_conflict_reaches_back_into_the_snapshot(t: &mut sim::Test) {
 }
 
 #[test]
-fn the_boundary_counts_in_elections() {
+fn the_snapshots_last_entry_counts_in_elections() {
     grade("G-I4 LeaderCompleteness", |t| {
         let mut whole = all_in_a_snapshot(t);
         let granted = |index, term| {
@@ -220,7 +220,7 @@ fn says(one: &mut One, msg: Msg) -> Option<SnapshotResult> {
 }
 
 #[test]
-fn pieces_come_in_any_order() {
+fn chunks_arrive_in_any_order() {
     grade("G-I12 SnapshotLabel", |t| {
         let received = |n| Some(SnapshotResult::Received(n));
         let mut one = follower(&[1], 0);
@@ -288,7 +288,7 @@ fn pieces_come_in_any_order() {
 }
 
 #[test]
-fn pieces_of_two_snapshots_do_not_mix() {
+fn chunks_of_two_snapshots_are_not_mixed() {
     grade("G-I12 SnapshotLabel", |t| {
         let received = |n| Some(SnapshotResult::Received(n));
         let mut one = follower(&[1], 0);
@@ -337,7 +337,7 @@ fn pieces_of_two_snapshots_do_not_mix() {
 }
 
 #[test]
-fn a_snapshot_that_is_old_news_changes_nothing() {
+fn a_snapshot_without_new_entries_changes_nothing() {
     grade("G-I12 SnapshotLabel", |t| {
         let mut one = follower(&[1, 2, 2, 3], 3);
         for index in [2, 3] {
@@ -403,7 +403,7 @@ fn a_snapshot_that_is_old_news_changes_nothing() {
 }
 
 #[test]
-fn what_the_snapshot_matches_stays() {
+fn entries_after_a_matching_snapshot_stay() {
     grade("G-I4 LeaderCompleteness", |t| {
         let mut one = follower(&[1, 2, 2, 3], 1);
         let said = says(&mut one, piece((3, 2), 0, "three", true));
@@ -457,7 +457,7 @@ fn what_the_snapshot_matches_stays() {
 }
 
 #[test]
-fn the_image_holds_what_a_server_needs() {
+fn the_image_contains_everything_that_a_server_needs() {
     grade("G-I9 ExactlyOnce", |t| {
         let mut state = State::default();
         state.apply(write(1, 1, add("x", "a ")));
@@ -485,7 +485,7 @@ fn the_image_holds_what_a_server_needs() {
 }
 
 #[test]
-fn a_membership_in_the_log_is_in_the_snapshot() {
+fn a_snapshots_label_contains_the_members() {
     grade("G-I12 SnapshotLabel", |t| {
         // Only stage 6 requires a Raft to take its members from the log, and it repeats these
         // checks.

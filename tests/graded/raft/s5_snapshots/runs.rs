@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn every_crash_around_a_snapshot() {
+fn a_crash_at_every_moment_around_a_snapshot() {
     grade("G-I4 LeaderCompleteness", |t| {
         let scope = Scope::new().budget(Budget { crashes_in_handler: 1, ..Budget::default() });
         let invariants = (
@@ -34,7 +34,7 @@ const HEALED: Duration = ms(2_700);
 const LASTS: Duration = ms(500);
 
 #[test]
-fn many_snapshots_and_all_faults() {
+fn random_runs_with_snapshots_and_all_faults() {
     grade("G-I12 SnapshotLabel", |t| {
         let mut faults = Faults::all();
         (faults.drop, faults.late, faults.duplicate) = (0.04, 0.08, 0.06);

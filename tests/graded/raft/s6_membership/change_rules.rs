@@ -7,7 +7,7 @@ fn no(why: Refusal) -> Option<Ret> {
 }
 
 #[test]
-fn a_change_begins_when_it_may() {
+fn a_change_only_starts_when_it_is_allowed_to() {
     grade("G-I11 UsableConfigs", |t| {
         let mut one = leader(&THREE);
         let add = Change::AddVoter(S4);
@@ -186,7 +186,7 @@ fn no_change_is_too_small_to_wait(t: &mut sim::Test) {
 }
 
 #[test]
-fn who_has_left_never_comes_back() {
+fn a_removed_server_never_returns() {
     grade("G-I7 DurableVote", |t| {
         let mut one = leader(&THREE);
         one.ack(S2, 1);
@@ -389,7 +389,7 @@ fn the_last_voter_stays() {
 }
 
 #[test]
-fn a_leader_sees_to_its_own_removal() {
+fn a_leader_completes_its_own_removal() {
     grade("G-I10 StableLeader", |t| {
         // A read waits for a round of heartbeats.
         let cfg = Config { lease: false, ..Config::of_stage(6, THREE) };

@@ -29,7 +29,7 @@ fn a_server_is_added_and_another_leaves() {
 }
 
 #[test]
-fn a_learner_counts_for_nothing() {
+fn a_learner_does_not_count_toward_a_commit() {
     grade("G-I4 LeaderCompleteness", |t| {
         t.script(&members(&THREE, &[S4, S5]), all(), |w| {
             elect(w, S1);
@@ -90,7 +90,7 @@ fn a_change_that_nobody_has_heard_of(w: &mut Play) {
 }
 
 #[test]
-fn a_change_waits_for_an_entry_of_the_own_term() {
+fn a_change_waits_for_an_entry_from_the_leaders_own_term() {
     grade("G-I11 UsableConfigs", |t| {
         t.script(&members(&FOUR, &[]), all(), |w| {
             a_change_that_nobody_has_heard_of(w);
@@ -149,7 +149,7 @@ fn propose_if_leading(w: &mut Play, server: Addr, text: &str) {
 }
 
 #[test]
-fn every_order_around_a_change() {
+fn every_order_of_events_around_a_change() {
     grade("G-I11 UsableConfigs", |t| {
         let scope = Scope::new()
             .budget(Budget { fires: 1, ..Budget::default() })
@@ -209,7 +209,7 @@ fn one_change_at_a_time() {
 }
 
 #[test]
-fn the_servers_after_a_restart_are_those_in_the_log() {
+fn after_a_restart_the_members_are_those_in_the_log() {
     grade("G-I11 UsableConfigs", |t| {
         t.script(&members(&THREE, &[S4, S5]), all(), |w| {
             elect(w, S1);
@@ -298,7 +298,7 @@ fn a_leader_that_leaves_does_not_count_itself() {
 }
 
 #[test]
-fn a_leader_that_is_removed_goes() {
+fn a_removed_leader_steps_down() {
     grade("G-I10 StableLeader", |t| {
         t.script(&members(&THREE, &[]), all(), |w| {
             elect(w, S1);
@@ -343,7 +343,7 @@ fn a_leader_that_is_removed_goes() {
 }
 
 #[test]
-fn a_server_that_lost_its_disk_does_not_come_back() {
+fn a_removed_server_that_lost_its_disk_does_not_return() {
     grade("G-I7 DurableVote", |t| {
         t.script(
             &members(&THREE, &[]),
@@ -375,7 +375,7 @@ fn a_server_that_lost_its_disk_does_not_come_back() {
 }
 
 #[test]
-fn a_snapshot_holds_the_servers_too() {
+fn a_new_server_gets_the_members_with_the_snapshot() {
     grade("G-I12 SnapshotLabel", |t| {
         t.script(&members(&THREE, &[S4]), all(), |w| {
             let watch = w.op(S1, Op::Watch);

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn leadership_is_handed_over() {
+fn a_leader_hands_over_its_leadership() {
     grade("G-I10 StableLeader", |t| {
         t.script(&members(&THREE, &[]), all(), |w| {
             elect(w, S1);
@@ -22,7 +22,7 @@ fn leadership_is_handed_over() {
 }
 
 #[test]
-fn the_next_leader_has_the_whole_log_first() {
+fn the_next_leader_gets_the_whole_log_first() {
     grade("G-I10 StableLeader", |t| {
         t.script(&members(&THREE, &[]), all(), |w| {
             elect(w, S1);
@@ -58,7 +58,7 @@ fn the_next_leader_has_the_whole_log_first() {
 }
 
 #[test]
-fn a_handover_is_given_up() {
+fn a_transfer_that_takes_too_long_is_abandoned() {
     grade("G-I10 StableLeader", |t| {
         t.script(&members(&THREE, &[]), all(), |w| {
             elect(w, S1);

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_lease_says_nothing_of_the_commit_index() {
+fn a_lease_alone_is_not_enough_for_a_read() {
     grade("G-I8 Linearizable", |t| {
         let cfg = Config {
             durable: false,
@@ -57,7 +57,7 @@ fn a_lease_says_nothing_of_the_commit_index() {
 }
 
 #[test]
-fn a_lease_ends_before_a_voters_patience() {
+fn a_lease_ends_before_the_voters_promise_does() {
     grade("G-I8 Linearizable", |t| {
         // Smallest election timeout and heartbeat in ms, and the drift of the clocks in ppm.
         let setups =
@@ -159,7 +159,7 @@ fn reads_under_a_lease() {
 }
 
 #[test]
-fn a_lease_ends_by_the_clock() {
+fn a_lease_expires_by_the_clock() {
     grade("G-I8 Linearizable", |t| {
         for offset in 0..15 {
             t.script(&three_stores(), Linearizable, |w| {
@@ -174,7 +174,7 @@ fn a_lease_ends_by_the_clock() {
 }
 
 #[test]
-fn a_lease_begins_when_its_round_is_sent() {
+fn a_lease_starts_when_its_round_is_sent() {
     grade("G-I8 Linearizable", |t| {
         for offset in 0..5 {
             t.script(&three_stores(), Linearizable, |w| {
@@ -192,7 +192,7 @@ fn a_lease_begins_when_its_round_is_sent() {
 }
 
 #[test]
-fn a_lease_bears_clocks_that_drift() {
+fn a_lease_is_safe_with_clocks_that_drift() {
     grade("G-I8 Linearizable", |t| {
         let cfg = || {
             let kv = kv(6, &THREE);
@@ -223,7 +223,7 @@ fn a_lease_bears_clocks_that_drift() {
 }
 
 #[test]
-fn a_lease_ends_when_a_handover_begins() {
+fn a_lease_ends_when_the_leadership_is_handed_over() {
     grade("G-I8 Linearizable", |t| {
         t.script(&three_stores(), Linearizable, |w| {
             draws(w, ms(250), ms(299));
@@ -287,7 +287,7 @@ fn a_lease_does_not_come_back_when_a_handover_is_given_up(t: &mut sim::Test) {
 }
 
 #[test]
-fn a_lease_does_not_come_back_after_a_handover() {
+fn a_lease_does_not_come_back_after_a_transfer() {
     grade("G-I8 Linearizable", |t| {
         no_answer_brings_a_lease_back(t);
         a_lease_does_not_come_back_when_a_handover_is_given_up(t);
@@ -379,7 +379,7 @@ fn a_voter_that_is_sent_a_snapshot_keeps_to_its_leader(t: &mut sim::Test) {
 }
 
 #[test]
-fn voters_keep_to_a_leader_with_a_lease() {
+fn voters_keep_their_promise_to_a_leader_with_a_lease() {
     grade("G-I8 Linearizable", |t| {
         a_voter_that_is_sent_a_snapshot_keeps_to_its_leader(t);
         for offset in 0..10 {
@@ -407,7 +407,7 @@ fn voters_keep_to_a_leader_with_a_lease() {
 }
 
 #[test]
-fn a_voter_that_restarts_keeps_to_a_leader_with_a_lease() {
+fn a_voter_keeps_its_promise_after_a_restart() {
     grade("G-I8 Linearizable", |t| {
         for offset in 0..15 {
             t.script(&three_stores(), Linearizable, |w| {
@@ -438,7 +438,7 @@ fn a_voter_that_restarts_keeps_to_a_leader_with_a_lease() {
 }
 
 #[test]
-fn a_leader_that_stood_still_has_no_lease() {
+fn a_leader_that_was_paused_has_no_lease() {
     grade("G-I8 Linearizable", |t| {
         for how in 0..3 {
             t.script(&three_stores(), Linearizable, |w| {

@@ -14,7 +14,7 @@ fn asked(sent: &[(Addr, Msg)]) -> Vec<(Addr, Term, Index, Term)> {
 }
 
 #[test]
-fn a_server_asks_before_it_stands() {
+fn a_server_asks_before_it_starts_an_election() {
     grade("G-I10 StableLeader", |t| {
         let cfg = Config {
             durable: false,
@@ -156,7 +156,7 @@ fn a_server_asks_those_of_its_log(t: &mut sim::Test) {
 }
 
 #[test]
-fn a_consent_changes_nothing() {
+fn answering_a_pre_vote_changes_nothing() {
     grade("G-I10 StableLeader", |t| {
         let cfg = |me| {
             let cfg = Config { durable: false, ..Config::of_stage(6, THREE) };
@@ -246,7 +246,7 @@ fn a_consent_changes_nothing() {
 }
 
 #[test]
-fn who_hears_a_leader_keeps_to_it() {
+fn a_server_with_a_working_leader_does_not_vote_for_anyone_else() {
     grade("G-I10 StableLeader", |t| {
         let cfg = Config { durable: false, ..Config::of_stage(6, THREE) };
         let mut one: Alone<Raft> = Alone::boot(S2, cfg);
@@ -333,7 +333,7 @@ fn a_leaders_wish_is_no_vote(t: &mut sim::Test) {
 }
 
 #[test]
-fn the_leaders_word_makes_a_candidate() {
+fn a_leader_can_ask_a_server_to_start_an_election() {
     grade("G-I10 StableLeader", |t| {
         let follower = || {
             let cfg = Config { durable: false, ..Config::of_stage(6, THREE) };

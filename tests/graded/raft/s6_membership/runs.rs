@@ -47,7 +47,7 @@ fn operate(turn: &Turn<'_, Kv>) -> Ask<Kv> {
 }
 
 #[test]
-fn many_changes_and_all_faults() {
+fn random_runs_with_membership_changes_and_all_faults() {
     grade("G-I11 UsableConfigs", |t| {
         let mut faults = Faults::all();
         (faults.drop, faults.late) = (0.03, 0.05);

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn only_voters_make_a_quorum() {
+fn only_voters_count_toward_a_majority() {
     grade("G-I8, G-I10", |t| {
         let mut one = leader_with_learners();
         one.wait(AFTER_LEASE);
@@ -139,7 +139,7 @@ fn works(w: &mut Play, among: &[Addr], why: &str) {
 }
 
 #[test]
-fn a_leader_that_is_heard_stays() {
+fn a_leader_that_works_stays_the_leader() {
     grade("G-I10 StableLeader", |t| {
         t.script(&alive(&FIVE), all(), |w| {
             let term = wait_for(w, S1);
@@ -155,7 +155,7 @@ fn a_leader_that_is_heard_stays() {
 }
 
 #[test]
-fn a_server_that_comes_back_disturbs_nobody() {
+fn a_server_that_returns_does_not_depose_the_leader() {
     grade("G-I10 StableLeader", |t| {
         for away in 0..3 {
             t.script(&alive(&THREE), all(), |w| {
@@ -190,7 +190,7 @@ fn a_server_that_comes_back_disturbs_nobody() {
 }
 
 #[test]
-fn a_removed_server_disturbs_nobody() {
+fn a_removed_server_does_not_depose_the_leader() {
     grade("G-I10 StableLeader", |t| {
         t.script(&alive(&FOUR), all(), |w| {
             let term = wait_for(w, S1);
@@ -216,7 +216,7 @@ fn a_removed_server_disturbs_nobody() {
 }
 
 #[test]
-fn a_later_term_is_heard_of() {
+fn a_server_that_lags_behind_learns_the_later_term() {
     grade("G-I10 StableLeader", |t| {
         t.script(&alive(&THREE), all(), |w| {
             wait_for(w, S1);
@@ -261,7 +261,7 @@ fn a_later_term_is_heard_of() {
 }
 
 #[test]
-fn a_leader_that_reaches_no_quorum_gives_way() {
+fn a_leader_that_cannot_reach_a_majority_steps_down() {
     grade("G-I10 StableLeader", |t| {
         t.script(
             &staggered(6, &[(S4, 140), (S1, 170), (S2, 180), (S3, 190), (S5, 200)]),
@@ -295,7 +295,7 @@ fn a_leader_that_reaches_no_quorum_gives_way() {
 }
 
 #[test]
-fn a_leader_that_hears_nobody_gives_way_in_time() {
+fn a_leader_that_gets_no_replies_steps_down_in_time() {
     grade("G-I10 StableLeader", |t| {
         t.script(&cluster(6, &THREE), all(), |w| {
             draws(w, ms(299), ms(299));
@@ -315,7 +315,7 @@ fn a_leader_that_hears_nobody_gives_way_in_time() {
 }
 
 #[test]
-fn who_waits_at_a_leader_that_gives_way_is_told() {
+fn a_leader_that_steps_down_answers_its_waiting_clients() {
     grade("G-I10 StableLeader", |t| {
         for op in [Op::Read, Op::Change(Change::AddLearner(S4)), Op::Transfer(S3)] {
             let mut one = leader(&THREE);
@@ -355,7 +355,7 @@ fn who_waits_at_a_leader_that_gives_way_is_told() {
 type Cuts = fn(&mut Play);
 
 #[test]
-fn a_connected_quorum_has_a_leader() {
+fn a_connected_majority_has_a_leader() {
     grade("G-I10 StableLeader", |t| {
         let shapes: [(&str, &[Addr], Cuts); 6] = [
             ("S1 doesn't receive any messages", &[S2, S3, S4, S5], |w| {
@@ -450,7 +450,7 @@ fn a_server_that_is_not_there_yet_holds_nobody_up(t: &mut sim::Test) {
 /// A run from the book in which no correct Raft can elect a leader. Only S5 can reach the others,
 /// and its log is out of date.
 #[test]
-fn a_hub_with_an_old_log_has_no_leader() {
+fn no_leader_if_only_a_server_with_an_old_log_reaches_the_others() {
     grade("G-I1 ElectionSafety", |t| {
         let timeouts = [(S1, 150), (S2, 160), (S3, 170), (S4, 180), (S5, 100)];
         let scene = staggered(6, &timeouts).configured(|addr, cfg| {

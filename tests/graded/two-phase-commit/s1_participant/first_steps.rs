@@ -20,7 +20,7 @@ fn a_change_is_private_before_the_commit() {
 }
 
 #[test]
-fn a_bank_promises_its_work() {
+fn a_bank_votes_yes_on_work_that_it_has_done() {
     grade("F-I5 WAL rule", |t| {
         t.script(&by_hand(&[A]), Promise::default(), |w| {
             does(w, tx(1), 1, &[add(A, -10)]);

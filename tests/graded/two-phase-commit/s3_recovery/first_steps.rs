@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_bank_without_a_vote_frees_its_account() {
+fn a_bank_that_hasnt_voted_unlocks_its_account_after_a_timeout() {
     grade("F-I7 Resolve", |t| {
         t.script(&coordinated(3, &[A]).success(has_rows), (), |w| {
             does(w, tx(1), 1, &[add(A, -10)]);

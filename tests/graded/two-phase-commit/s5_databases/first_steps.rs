@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_prepared_transaction_is_a_yes() {
+fn a_prepared_transaction_gets_a_yes_vote() {
     grade("F-I3 Validity", |t| {
         t.script(&driver_alone(), (), |w| {
             let vote = vote_after(w, 1, SqlResult::Tag("PREPARE TRANSACTION".into()));

@@ -346,23 +346,6 @@ fn a_step_runs_a_borrowed_test_once_its_own_pass() {
 }
 
 #[test]
-fn a_step_retitles_a_test_on_screens_but_not_in_reports() {
-    let copy = finished("short_titles");
-    let title = "Both numbers count";
-    let course = format!("{COURSE}titles.two_and_two_are_four = \"{title}\"");
-    copy.write("tests/graded/short-course.toml", &course);
-    copy.lab("test toy both_numbers_count")
-        .ends_with(0)
-        .has(title);
-
-    let stored = copy.read(".lab/results.json");
-    for report in [stored, copy.lab("grade toy --format json").out] {
-        assert!(report.contains("two_and_two_are_four"), "{report}");
-        assert!(!report.contains(title), "{report}");
-    }
-}
-
-#[test]
 fn a_step_stays_done_when_it_gets_an_extra_test() {
     let copy = finished("short_extra");
     let extra = "\n#[test]\n#[ignore]\nfn only_here() {\n    \

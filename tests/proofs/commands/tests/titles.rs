@@ -4,14 +4,11 @@
 use crate::support::class::Class;
 use crate::support::{Copy, Said};
 use lab_core::workbook::Workbook;
-use lab_core::workbook::manifest::{Stage, Test};
-use lab_core::workbook::points::Points;
-use lab_core::workbook::verdict::{StageResult, TestResult, Verdict, as_name};
+use lab_core::workbook::manifest::Stage;
+use lab_core::workbook::verdict::{as_name, as_sentence};
 use serde_json::Value;
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 const MANIFEST: &str = "tests/graded/toy/lab.toml";
 const LIB: &str = "labs/toy/src/lib.rs";
@@ -48,7 +45,7 @@ fn a_learners_reports_and_files_keep_their_names() {
     copy.lab("test toy").ends_with(0);
     let progress = copy.read(".lab/progress.json");
     assert!(progress.contains(&format!("\"{NAME}\"")), "{progress}");
-    assert!(progress.contains("\"a lists ones add up\""), "{progress}");
+    assert!(progress.contains("\"ten ones\""), "{progress}");
 
     let report = copy.lab("grade toy --stages 2 --format json").out;
     for text in [report, copy.read(".lab/results.json")] {
@@ -77,7 +74,7 @@ fn an_instructors_reports_keep_their_names() {
     }
 
     let feedback = read("feedback.html");
-    let expected = "<strong>an empty lists largest is missing</strong>";
+    let expected = "<strong>An empty list&#39;s largest is missing</strong>";
     assert!(feedback.contains(expected), "{feedback}");
 }
 
@@ -187,136 +184,56 @@ fn a_handout_with_fewer_hints_keeps_each_title_with_its_name() {
     assert_eq!(names, [format!("name = \"{NAME}\"")]);
 }
 
-/// Returns the real workbook, with the short course's extra and borrowed tests in their stages.
-fn workbook() -> Workbook {
-    let mut workbook =
-        Workbook::at(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")).unwrap();
-    let steps = lab_core::short::steps(&workbook.root).unwrap();
-    for lab in &mut workbook.labs {
-        for step in &steps {
-            lab.add_extra_tests(step);
-        }
-    }
-    workbook
-}
-
-fn all_tests(workbook: &Workbook) -> impl Iterator<Item = &Test> {
-    let stages = workbook.labs.iter().flat_map(|lab| &lab.stages);
-    stages.flat_map(Stage::all_tests)
-}
-
-/// Returns the path and the text of each file in git that matches one of the `patterns`.
-fn read_tracked(workbook: &Workbook, patterns: &[&str]) -> Vec<(String, String)> {
-    let mut git = Command::new("git");
-    git.current_dir(&workbook.root)
-        .arg("ls-files")
-        .args(patterns);
-    let paths = String::from_utf8(git.output().unwrap().stdout).unwrap();
-    assert!(!paths.is_empty(), "git lists no files for {patterns:?}");
-
-    let read = |path: &str| fs::read_to_string(workbook.root.join(path)).unwrap();
-    paths
-        .lines()
-        .map(|path| (path.into(), read(path)))
-        .collect()
+fn real_workbook() -> Workbook {
+    Workbook::at(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")).unwrap()
 }
 
 #[test]
-fn a_search_for_a_title_finds_a_line_with_the_functions_name() {
-    let workbook = workbook();
-    let files = read_tracked(&workbook, &["tests/graded/*.toml"]);
-    let lines: Vec<&str> = files.iter().flat_map(|(_, text)| text.lines()).collect();
-
-    for test in all_tests(&workbook) {
-        let Some(title) = &test.title else { continue };
-        let has_both = |line: &&str| line.contains(title) && line.contains(&test.name);
-        assert!(
-            lines.iter().any(has_both),
-            "put `{}` and \"{title}\" on one line, without escapes",
-            test.name
-        );
-    }
-}
-
-#[test]
-fn a_step_only_retitles_tests_of_its_stage() {
-    let workbook = workbook();
-    for step in lab_core::short::steps(&workbook.root).unwrap() {
-        let lab = workbook.labs.iter().find(|lab| lab.name == step.lab);
-        let tests = lab.unwrap().stage(step.stage).unwrap().tests();
-        for name in step.titles.keys() {
-            let exists = tests.iter().any(|test| test.name == *name);
-            assert!(exists, "{} {} has no test `{name}`", step.lab, step.stage);
-        }
-    }
-}
-
-#[test]
-fn no_page_or_hint_cites_a_title_in_snake_case() {
-    let workbook = workbook();
-    let mut made_up = BTreeSet::new();
-    for test in all_tests(&workbook) {
-        made_up.extend(
-            test.title
-                .iter()
-                .chain(&test.aliases)
-                .map(|title| as_name(title)),
-        );
-    }
-    for test in all_tests(&workbook) {
-        made_up.remove(&test.name);
-    }
-
-    let mut found = Vec::new();
-    for (path, text) in read_tracked(&workbook, &["*.md", "tests/graded/*.toml"]) {
-        let lines = text.lines().filter(|line| !line.contains("aliases = "));
-        let words = lines.flat_map(|line| line.split(|c: char| !c.is_alphanumeric() && c != '_'));
-        for word in words.filter(|word| made_up.contains(*word)) {
-            found.push(format!("{path}: {word}"));
-        }
-    }
-    assert!(
-        found.is_empty(),
-        "use the title or the function's name: {found:#?}"
-    );
-}
-
-#[test]
-fn a_first_screen_has_one_row_for_the_title_and_the_function() {
-    let workbook = workbook();
-    let mut with_function = 0;
-    for lab in &workbook.labs {
-        for stage in &lab.stages {
-            for test in stage.all_tests() {
-                let Some(title) = &test.title else { continue };
-                let none = Points::default();
-                let failure = TestResult {
-                    title: Some(title.clone()),
-                    ..TestResult::blank(&test.name, "", none, Verdict::Failed, "wrong".into())
-                };
-                let result = StageResult {
-                    stage: stage.number(),
-                    title: stage.title.clone(),
-                    points: none,
-                    max: none,
-                    hints_used: 0,
-                    tests: vec![failure],
-                    stars: Vec::new(),
-                };
-
-                let screen = lab_learn::failure_screen(lab, stage, &result, &result.tests[0]);
-                let mut expected = format!("  FAILED {title}");
-                let function = format!("   fn {}", test.name);
-                if expected.len() + function.len() <= 80 {
-                    expected += &function;
-                    with_function += 1;
-                }
-                assert!(
-                    screen.contains(&format!("\n{expected}\n    wrong\n")),
-                    "{screen}"
-                );
+fn each_of_our_titles_spells_its_functions_name() {
+    for lab in &real_workbook().labs {
+        for test in lab.stages.iter().flat_map(Stage::all_tests) {
+            assert!(test.aliases.is_empty(), "{} has an alias", test.name);
+            if let Some(title) = &test.title {
+                assert_eq!(as_name(title), test.name);
+                assert_ne!(*title, as_sentence(&test.name), "the title adds nothing");
             }
         }
     }
-    assert!(with_function > 0);
+}
+
+#[test]
+fn each_old_name_leads_to_a_test_and_is_not_used_again() {
+    let workbook = real_workbook();
+    let table = workbook.root.join("tests/sim/trace/src/renamed-tests.txt");
+    for line in fs::read_to_string(table).unwrap().lines() {
+        let [lab, old, new] = line.split(' ').collect::<Vec<_>>()[..] else {
+            panic!("`{line}` isn't LAB OLD NEW");
+        };
+        let stages = &workbook.lab(lab).unwrap().stages;
+        let exists = |name| {
+            stages
+                .iter()
+                .flat_map(Stage::all_tests)
+                .any(|test| test.name == name)
+        };
+        assert!(exists(new) && !exists(old), "{line}");
+    }
+}
+
+#[test]
+fn progress_that_has_the_old_names_keeps_its_points() {
+    let copy = Copy::of_the_workbook("titles_renamed");
+    let manifest = copy
+        .read(MANIFEST)
+        .replace("lab = \"toy\"", "lab = \"raft\"");
+    let manifest = manifest.replace("two_and_two_are_four", "random_runs_with_crashes");
+    copy.write("tests/graded/raft/lab.toml", &manifest);
+    let listed = |name: &str| {
+        let stored =
+            format!(r#"{{"version":1,"labs":{{"raft":{{"1":{{"tests":{{"{name}":true}}}}}}}}}}"#);
+        copy.write(".lab/progress.json", &stored);
+        copy.lab("list").out
+    };
+    assert_eq!(listed("many_crashes"), listed("random_runs_with_crashes"));
+    assert_ne!(listed("many_crashes"), listed("no_such_test"));
 }

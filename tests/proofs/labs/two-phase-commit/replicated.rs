@@ -191,7 +191,7 @@ fn a_deposed_leader_does_not_answer_for_the_next_one() {
 }
 
 #[test]
-fn many_runs_with_crashes_of_all() {
+fn random_runs_in_which_any_node_can_crash() {
     grade("F-I7", |t| {
         let client = |scene: Scenario<Machine>, name: &&str| {
             scene.client(*name, |turn| {

@@ -18,7 +18,7 @@ const NAME_ONLY = /^(lab new|cargo lab (diff|solution|reset|real|site|update|cou
 /** @type {[RegExp, string][]} */
 const PLACEHOLDERS = [
   [/\[?\bLAB\b\]?|<lab>/g, 'lock'],
-  [/\bTEST\b/g, 'no_bad_write_under_any_pause'],
+  [/\bTEST\b/g, 'writes_stay_safe_in_random_runs_with_pauses'],
   [/\bFILE\b/g, 'schedule.json'],
   [/(?<=cargo lab )…/g, 'list'],
 ];

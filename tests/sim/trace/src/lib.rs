@@ -15,5 +15,6 @@ pub mod format;
 pub mod links;
 pub mod parts;
 pub mod protocol;
+pub mod renamed;
 
 pub use file::TraceError;

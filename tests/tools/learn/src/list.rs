@@ -14,6 +14,7 @@ use lab_core::workbook::generated::contents;
 use lab_core::workbook::manifest::{Lab, OWN_TESTS_PERCENT, Stage};
 use lab_core::workbook::progress::{Progress, StageId};
 use lab_core::workbook::standing;
+use lab_core::workbook::verdict::as_sentence;
 
 pub fn list(workbook: &Workbook, args: &args::List) -> Result<(), Error> {
     let labs = match &args.lab {
@@ -94,9 +95,10 @@ fn star_lines(progress: &Progress, lab: &Lab, stage: &Stage) -> String {
             // The test earned a star when this progress was saved, but it's now worth points.
             continue;
         } else {
-            // Saved progress has a test's title without its capitals and punctuation.
+            // Saved progress has a test's name with spaces.
             let star = stage.stars.iter().find(|star| star.is_called(&name));
-            star.and_then(|star| star.title.clone()).unwrap_or(name)
+            let title = star.and_then(|star| star.title.clone());
+            title.unwrap_or_else(|| as_sentence(&name))
         };
         text += &format!("{:15}★ {}\n", "", style::visible(&label));
     }

@@ -206,13 +206,12 @@
   /** @param {Test} test */
   function renderTest(test) {
     const kind = test.verdict === 'passed' || test.verdict === 'todo' ? test.verdict : 'failed';
-    // A title stands in for the function's name, which the replay command would otherwise show.
-    const functionLabel = kind === 'failed' && test.title && `fn ${test.name}`;
-    const details = [TraceRun.named(messageOf(test)), test.replay || functionLabel || '']
+    const details = [TraceRun.named(messageOf(test)), test.replay || '']
       .filter((text) => text && kind !== 'passed')
       .map((text) => `<span>${esc(text)}</span>`)
       .join('');
-    const title = test.title ? `<div>${esc(test.title)}</div>` : `<code>${esc(test.name)}</code>`;
+    const sentence = test.title ?? test.name.replaceAll('_', ' ').replace(/^./, (first) => first.toUpperCase());
+    const title = test.name.startsWith('mine::') ? `<code>${esc(test.name)}</code>` : `<div>${esc(sentence)}</div>`;
     const label = VERDICT_LABELS[test.verdict] || esc(test.verdict);
     return `<li class="ls-${kind}"><b class="ls-word">${label}</b>${title}${details}</li>`;
   }

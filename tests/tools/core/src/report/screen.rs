@@ -154,10 +154,7 @@ fn format_entry(tests: &[TestResult], index: usize, width: usize) -> String {
     });
     match same_failure {
         Some(first) if test.explanation.is_none() => {
-            let note = match first.screen_title() {
-                Some(title) => format!("like \"{title}\""),
-                None => format!("like {}", first.name),
-            };
+            let note = format!("like \"{}\"", first.display_name());
             format_test_row(test, width, &note)
         }
         _ => format_row_with_details(test, width),
@@ -254,9 +251,9 @@ fn format_row(test: &TestResult, color: Color, label: &str, width: usize, note: 
     let name = match test.verdict {
         // Try to keep a to-do on one line.
         Verdict::Todo if room >= MIN_TRUNCATED_NAME_WIDTH => {
-            console::truncate(test.display_name(), room)
+            console::truncate(&test.display_name(), room)
         }
-        _ => test.display_name().to_string(),
+        _ => test.display_name(),
     };
     let width = width.min(room);
     let line = format!("    {label}  {name:<width$}{GAP}{note}");

@@ -11,6 +11,7 @@ use lab::error::Error;
 use lab::notes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use sim_trace::renamed::current_name;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -76,7 +77,12 @@ fn load(workbook: &Workbook, lab: &str, sim_version: u32) -> Result<Regressions,
             version: sim_version,
             entries: Vec::new(),
         }),
-        Some(stored) if stored.version == sim_version => Ok(stored),
+        Some(mut stored) if stored.version == sim_version => {
+            for entry in &mut stored.entries {
+                entry.test = current_name(lab, &entry.test);
+            }
+            Ok(stored)
+        }
         Some(stored) => Err(format!(
             "skipping {shown}, which was recorded by version {} of the simulator. Its seeds \
              produce different runs in version {sim_version}, so delete the file",

@@ -193,7 +193,7 @@ impl StageRunner<'_> {
             test: &test.name,
         };
         let evidence = process.run(&limits, self.cancel, |command| {
-            if let Some(title) = test.screen_title() {
+            if let Some(title) = &test.title {
                 command.env("LAB_TITLE", title);
             }
             self.set_environment(command);
@@ -314,7 +314,6 @@ fn copy_record(record: Record, result: &mut TestResult) {
 fn blank_result(test: &Test, max: Points, verdict: Verdict, message: String) -> TestResult {
     TestResult {
         title: test.title.clone(),
-        step_title: test.step_title.clone(),
         is_extra: test.extra.is_some(),
         task_index: test.task_index,
         ..TestResult::blank(&test.name, &test.invariant, max, verdict, message)

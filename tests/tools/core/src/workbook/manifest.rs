@@ -19,7 +19,7 @@ use crate::workbook::design_costs::{self, DesignCosts};
 use crate::workbook::hint_rules::HintRules;
 use crate::workbook::limits_table::LimitsTable;
 use crate::workbook::points::Points;
-use crate::workbook::verdict::as_name;
+use crate::workbook::verdict::{as_name, as_sentence};
 use lab::error::Error;
 use lab::route::Route;
 use serde::Deserialize;
@@ -177,14 +177,13 @@ pub struct Stage {
 
 #[derive(Debug, Deserialize)]
 pub struct Test {
-    /// The test's ID in saved progress, reports and commands. It stays the same across releases,
-    /// but a hunt replaces it with a numbered name.
+    /// The name of the test's function, and its ID in saved progress, reports and commands. A hunt
+    /// replaces it with a numbered name.
     pub name: String,
-    /// A sentence to display instead, if the name reads badly.
+    /// The sentence to display, if it needs more than spaces and a capital.
     #[serde(default)]
     pub title: Option<String>,
-    /// More names that commands accept. A released title becomes one when it's reworded, because
-    /// people have typed it.
+    /// More names that commands accept. Only instructors' labs have these.
     #[serde(default)]
     pub aliases: Vec<String>,
     pub invariant: String,
@@ -206,9 +205,6 @@ pub struct Test {
     /// Set if the short course added this test to the stage.
     #[serde(skip)]
     pub extra: Option<Extra>,
-    /// The short course's replacement for `title` on screens. Reports keep `title`.
-    #[serde(skip)]
-    pub step_title: Option<String>,
 }
 
 impl Test {
@@ -217,21 +213,20 @@ impl Test {
         self.function.as_ref().unwrap_or(&self.name)
     }
 
-    pub fn screen_title(&self) -> Option<&str> {
-        self.step_title.as_deref().or(self.title.as_deref())
-    }
-
     /// Returns true if `word` on a command line is this test's name, title or alias, ignoring case
     /// and punctuation. A `word` that ends in `…` was cut off by the screen, so it only has to
     /// match the beginning, and may match other tests too.
     pub fn is_called(&self, word: &str) -> bool {
         if let Some(start) = word.strip_suffix('…') {
-            return self.screen_title().unwrap_or(&self.name).starts_with(start);
+            let shown = self
+                .title
+                .clone()
+                .unwrap_or_else(|| as_sentence(&self.name));
+            return shown.starts_with(start);
         }
 
         let word = as_name(word);
-        let titles = self.title.iter().chain(&self.step_title);
-        let mut names = titles.chain([&self.name]).chain(&self.aliases);
+        let mut names = self.title.iter().chain([&self.name]).chain(&self.aliases);
         names.any(|name| as_name(name) == word)
     }
 
@@ -255,7 +250,6 @@ impl Test {
             fault_free: false,
             function: None,
             extra: None,
-            step_title: None,
         }
     }
 }

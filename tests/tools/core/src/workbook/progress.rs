@@ -227,7 +227,16 @@ impl Progress {
             .percent(percent_after_hints(record.hints_used))
     }
 
+    /// Converts what an earlier release stored to today's shape.
     fn migrated(mut self) -> Progress {
+        for (lab, stages) in [&mut self.labs, &mut self.short, &mut self.whole]
+            .into_iter()
+            .flatten()
+        {
+            for record in stages.values_mut() {
+                record.rename_tests(lab);
+            }
+        }
         if !self.has_best_runs {
             self.has_best_runs = true;
             let labs = self.labs.values_mut().chain(self.short.values_mut());

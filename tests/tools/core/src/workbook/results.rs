@@ -10,7 +10,7 @@ use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::points::Points;
 use crate::workbook::progress::{Progress, StageId};
 use crate::workbook::standing;
-use crate::workbook::verdict::{LabResult, StageResult, TestResult};
+use crate::workbook::verdict::{LabResult, StageResult, TestResult, rename_tests};
 use lab::error::Error;
 use lab::notes;
 use lab::route::Route;
@@ -61,7 +61,9 @@ pub fn record(
 
 fn load(workbook: &Workbook) -> Option<Results> {
     let text = fs::read_to_string(workbook.own_folder().join(FILE)).ok()?;
-    serde_json::from_str(&text).ok()
+    let mut results: Results = serde_json::from_str(&text).ok()?;
+    rename_tests(&mut results.labs);
+    Some(results)
 }
 
 /// Returns the latest result of a stage.

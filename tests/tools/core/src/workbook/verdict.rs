@@ -69,12 +69,9 @@ impl Verdict {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct TestResult {
     pub name: String,
-    /// What to display instead of the name.
+    /// How to spell the name on a screen, if it needs capitals or punctuation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
-    /// A short course step's replacement for the title. It's only shown on screens.
-    #[serde(skip)]
-    pub step_title: Option<String>,
     pub invariant: String,
     pub points: Points,
     pub max: Points,
@@ -167,29 +164,20 @@ pub mod machine {
 }
 
 impl TestResult {
-    /// Returns what a screen calls the test: its title, or its name if it has none. Commands accept
-    /// either, but `cargo test` only knows the name.
-    pub fn display_name(&self) -> &str {
-        self.screen_title().unwrap_or(&self.name)
+    /// Returns the sentence that a screen shows for the test. Commands accept it in quotes.
+    pub fn display_name(&self) -> String {
+        match &self.title {
+            Some(title) => title.clone(),
+            None if self.is_own() => self.name.clone(),
+            None => as_sentence(&self.name),
+        }
     }
 
-    /// Returns a label such as `fn an_ended_lease_is_absent`, if a screen shows a title instead of
-    /// the function's name. A hunt's tests don't have titles, so it doesn't give theirs away.
+    /// Returns a label such as `fn an_ended_lease_is_absent`, if the title doesn't spell the name.
+    /// That can happen in an instructor's lab, and for a test that the short course borrows.
     pub fn function_label(&self) -> Option<String> {
-        self.screen_title().map(|_| format!("fn {}", self.name))
-    }
-
-    pub(crate) fn screen_title(&self) -> Option<&str> {
-        self.step_title.as_deref().or(self.title.as_deref())
-    }
-
-    /// Returns the test's title in snake case, or its name if it has none. Gradescope's report, a
-    /// student's feedback and the stars in saved progress identify a test this way. Don't put it on
-    /// a screen, where it would look like the name of a function.
-    pub fn report_name(&self) -> String {
-        self.title
-            .as_deref()
-            .map_or_else(|| self.name.clone(), as_name)
+        let title = self.title.as_deref()?;
+        (as_name(title) != self.name).then(|| format!("fn {}", self.name))
     }
 
     /// Returns true if this result is about the learner's own tests.
@@ -271,7 +259,6 @@ impl TestResult {
         TestResult {
             name: name.to_string(),
             title: None,
-            step_title: None,
             invariant: invariant.to_string(),
             points: Points::default(),
             max,
@@ -335,6 +322,26 @@ pub fn percent_after_hints(hints_used: u8) -> u64 {
         2 => 90,
         _ => 70,
     }
+}
+
+/// Migrates the tests' names in results that were stored by 0.7 or earlier.
+pub fn rename_tests(labs: &mut [LabResult]) {
+    for result in labs {
+        for stage in &mut result.stages {
+            for test in stage.tests.iter_mut().chain(&mut stage.stars) {
+                test.name = sim_trace::renamed::current_name(&result.lab, &test.name);
+            }
+        }
+    }
+}
+
+/// Converts a test's name to a sentence: `one_vote_in_a_term` becomes `One vote in a term`.
+pub fn as_sentence(name: &str) -> String {
+    let mut sentence = name.replace('_', " ");
+    if let Some(first) = sentence.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    sentence
 }
 
 /// Converts a title to snake case: `A client's lock` becomes `a_clients_lock`.

@@ -7,6 +7,7 @@
 use super::feedback::{describe_verdict, score};
 use super::record::{Record, Status};
 use lab_core::workbook::points::Points;
+use lab_core::workbook::verdict::as_name;
 use lab_core::workbook::verdict::{TestResult, Verdict};
 use serde_json::{Value, json};
 
@@ -30,7 +31,7 @@ pub fn render_gradescope(record: &Record) -> String {
     for stage in record.stage_results() {
         for (number, test) in (1..).zip(&stage.tests) {
             tests.push(json!({
-                "name": test.report_name(),
+                "name": test.title.as_deref().map_or_else(|| test.name.clone(), as_name),
                 "number": format!("{}.{number}", stage.stage),
                 "score": test.points,
                 "max_score": test.max,

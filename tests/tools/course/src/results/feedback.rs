@@ -170,7 +170,7 @@ fn describe_unwritten(tests: &[&TestResult]) -> String {
 }
 
 fn write_failure(page: &mut String, test: &TestResult) {
-    let name = test.report_name().replace('_', " ");
+    let name = test.display_name();
     let _ = write!(
         page,
         "<li><strong>{}</strong>: {}",

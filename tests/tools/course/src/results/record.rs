@@ -255,6 +255,9 @@ impl Record {
         })?;
         let mut record: Record = serde_json::from_slice(&bytes)
             .map_err(|error| format!("{RESULT} is damaged: {error}"))?;
+        if let Some(report) = &mut record.report {
+            lab_core::workbook::verdict::rename_tests(&mut report.labs);
+        }
         if let Some(graded) = record.before_doubt.clone() {
             (record.status, record.note) = graded;
         }

@@ -129,10 +129,6 @@ impl Stage {
             .cloned()
             .collect();
 
-        for test in self.tests.get_mut() {
-            test.step_title = step.titles.get(&test.name).cloned();
-        }
-
         self.groundwork.clear();
         self.own_tests = false;
         *self.points.get_mut() = Points::default();

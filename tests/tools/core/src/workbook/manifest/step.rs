@@ -29,10 +29,6 @@ pub struct Step {
     /// or *lent*, which means that the short course filled it in.
     #[serde(default)]
     pub given: BTreeMap<String, String>,
-    /// By test, the title to show on screens, if the stage's own doesn't fit the way that this
-    /// step's learner fails it.
-    #[serde(default)]
-    pub titles: BTreeMap<String, String>,
     /// Tests from later stages that this step also runs.
     #[serde(default)]
     pub borrows: BTreeMap<String, Borrowed>,

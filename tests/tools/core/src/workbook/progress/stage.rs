@@ -9,6 +9,7 @@ use crate::workbook::manifest::{Stage, Test};
 use crate::workbook::points::Points;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use serde::{Deserialize, Serialize};
+use sim_trace::renamed::current_name;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Not;
 
@@ -63,6 +64,17 @@ impl StageProgress {
             .partition(|name| TestResult::is_own_name(name));
         if !self.red.is_empty() {
             self.kept = Points::default();
+        }
+    }
+
+    /// Migrates the tests' names in a record of `lab` from 0.7 or earlier.
+    pub(super) fn rename_tests(&mut self, lab: &str) {
+        let tests = self.tests.iter();
+        self.tests = tests
+            .map(|(name, passed)| (current_name(lab, name), *passed))
+            .collect();
+        for names in [&mut self.red, &mut self.best] {
+            *names = names.iter().map(|name| current_name(lab, name)).collect();
         }
     }
 
@@ -133,7 +145,7 @@ impl StageProgress {
         let stars = result.stars.iter();
         let passed = stars.filter(|test| test.verdict == Verdict::Passed);
         self.honours
-            .extend(passed.map(|test| test.report_name().replace('_', " ")));
+            .extend(passed.map(|test| test.name.replace('_', " ")));
     }
 
     /// Carries the stage's `points` and state over an update, which may have changed its tests.
