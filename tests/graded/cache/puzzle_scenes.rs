@@ -1,4 +1,4 @@
-//! The scenes of the puzzles in `tests/proofs/labs/cache/puzzles`.
+//! The scenes of the puzzles in `tests/graded/cache/puzzles`.
 
 use crate::support::cluster::*;
 use crate::support::*;

@@ -1,4 +1,4 @@
-//! The scenes of the puzzles in `tests/proofs/labs/hash-ring/puzzles`.
+//! The scenes of the puzzles in `tests/graded/hash-ring/puzzles`.
 
 use crate::support::*;
 use hash_ring::{BackendConfig, Cast, CastConfig, Instance, Msg, Op, RequestId, View};

@@ -1,4 +1,4 @@
-//! The scenes of the puzzles in `tests/proofs/labs/lock/puzzles`.
+//! The scenes of the puzzles in `tests/graded/lock/puzzles`.
 
 mod invoices;
 

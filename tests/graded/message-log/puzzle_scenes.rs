@@ -1,4 +1,4 @@
-//! The scenes of the puzzles in `tests/proofs/labs/message-log/puzzles`.
+//! The scenes of the puzzles in `tests/graded/message-log/puzzles`.
 
 use crate::support::*;
 use dist_message_log::{Batching, Cast, CastConfig, Op, ProducerId, Record, View};

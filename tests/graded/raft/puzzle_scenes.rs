@@ -1,4 +1,4 @@
-//! The scenes of the puzzles in `tests/proofs/labs/raft/puzzles`.
+//! The scenes of the puzzles in `tests/graded/raft/puzzles`.
 
 use crate::SAFETY;
 use crate::support::*;

@@ -1,4 +1,4 @@
-//! The scenes of the puzzles in `tests/proofs/labs/two-phase-commit/puzzles`.
+//! The scenes of the puzzles in `tests/graded/two-phase-commit/puzzles`.
 
 use crate::support::*;
 use dist_commit::{Cast, CastConfig, Msg, Op, SqlResult};

@@ -187,7 +187,7 @@ pub struct Bug {
     pub title: String,
 }
 
-/// A puzzle: the file `tests/proofs/labs/LAB/puzzles/ID.toml`, which has these fields except `id`. In the file, `start` and `until`
+/// A puzzle: the file `tests/graded/LAB/puzzles/ID.toml`, which has these fields except `id`. In the file, `start` and `until`
 /// are whole milliseconds. All texts are plain text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -92,7 +92,7 @@ fn do_the_first_stage(laptop: &Laptop) {
 
     for file in ["message.rs", "client.rs", "server.rs"] {
         let solved = laptop.read(&format!(
-            "tests/proofs/labs/rpc/variants/after-stage-1/{file}"
+            "solutions/rpc/variants/after-stage-1/{file}"
         ));
         laptop.save(&format!("labs/rpc/src/{file}"), &solved);
     }

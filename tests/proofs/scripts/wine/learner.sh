@@ -153,7 +153,7 @@ read_book_and_debug() {
 finish_stage() {
   local file
   for file in message.rs client.rs server.rs; do
-    save "labs/rpc/src/$file" <"tests/proofs/labs/rpc/variants/after-stage-1/$file"
+    save "labs/rpc/src/$file" <"solutions/rpc/variants/after-stage-1/$file"
   done
   await 'rpc 1 is done'
   press n

@@ -2,7 +2,7 @@
 //! lab's `costs.toml`.
 //!
 //! The designs are the reference and its correct variants. A design that needs crates that the lab
-//! doesn't have can't be a variant, so it stands alone in `tests/proofs/labs/LAB/designs/NAME.rs`.
+//! doesn't have can't be a variant, so it stands alone in `solutions/LAB/designs/NAME.rs`.
 //! That file is the test target `LAB-NAME`, and has a test with the same name as the graded one.
 
 use crate::output::report;
@@ -65,7 +65,7 @@ impl<'l> Measurements<'l> {
         let lab = self.lab;
         let stages: Vec<&Stage> = lab.stages.iter().collect();
         let package = testing::proofs(workbook, lab);
-        for file in files_below(&[workbook.proofs_folder(&lab.name).join("designs")])? {
+        for file in files_below(&[workbook.solution_folder(&lab.name).join("designs")])? {
             let name = file.file_stem().unwrap_or_default().to_string_lossy();
             let target = format!("{}-{name}", lab.name);
             let built = testing::build_together(&package, &target, &stages, &NEVER_CANCEL)?;

@@ -51,9 +51,9 @@ pub const LAB_PARENT_DIRS: [&str; 8] = [
 /// include it and submissions can't read it.
 pub const PROOFS: &str = "tests/proofs";
 
-/// The files that a lab can have in `tests/proofs/labs`. An instructor's lab may keep them with its
-/// graded tests instead.
-pub const LAB_PROOFS: [&str; 4] = ["variants", "further.md", "survivors.md", "puzzles"];
+/// A lab's files that give away its solution, wherever they are: in `tests/proofs/labs`, with its
+/// graded tests or with its reference. No handout has them.
+pub const LAB_PROOFS: [&str; 5] = ["variants", "designs", "further.md", "survivors.md", "puzzles"];
 
 /// Maps an included `assets/traces/…/NAME.md` to its trace, `NAME.json`. The Markdown file doesn't
 /// exist, because the book's build generates that listing from the trace.
@@ -220,7 +220,7 @@ impl Workbook {
 
     /// Returns the paths at which `name`, one of the [`LAB_PROOFS`], exists for this lab.
     pub fn proofs(&self, lab: &str, name: &str) -> Vec<PathBuf> {
-        [self.proofs_folder(lab), self.graded_folder(lab)]
+        [self.proofs_folder(lab), self.graded_folder(lab), self.solution_folder(lab)]
             .into_iter()
             .map(|dir| dir.join(name))
             .filter(|path| path.exists())

@@ -61,6 +61,9 @@ const CARGO_TARGETS: [&str; 7] = [
 /// The book's scripts, styles and templates, which are often loaded by a computed name.
 const THEME_EXTENSIONS: [&str; 3] = ["js", "css", "hbs"];
 
+/// The contributors' guides, which describe our solutions.
+const GUIDES: &str = "tests/docs";
+
 /// Publishing the `lab` package leaves an archive of the whole workbook here.
 const PACKED: &str = "tests/tools/lab/packed";
 
@@ -104,7 +107,7 @@ impl Files {
 /// Returns true if no handout may have the file at `path`, even if a page includes it.
 pub fn is_private(workbook: &Workbook, path: &Path) -> bool {
     let is_solution = |lab: &str| {
-        let graded = Path::new("tests/graded").join(lab);
+        let dirs = ["tests/graded", "solutions"].map(|parent| Path::new(parent).join(lab));
         // The instructor may have solved the lab in place.
         let is_work = path
             .strip_prefix(Path::new("labs").join(lab))
@@ -115,11 +118,12 @@ pub fn is_private(workbook: &Workbook, path: &Path) -> bool {
         is_work
             || LAB_PROOFS
                 .iter()
-                .any(|name| path.starts_with(graded.join(name)))
+                .any(|name| dirs.iter().any(|dir| path.starts_with(dir.join(name))))
     };
     path.extension()
         .is_some_and(|extension| extension.eq_ignore_ascii_case("key"))
         || path.starts_with(PROOFS)
+        || path.starts_with(GUIDES)
         || path.starts_with(PACKED)
         || archive::is_hidden_test(path)
         || workbook.labs.iter().any(|lab| is_solution(&lab.name))

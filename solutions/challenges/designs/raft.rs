@@ -1,8 +1,8 @@
 //! The second right design of Your Own Consensus: the Raft lab's [`Kv`], under the same judge. No learner compiles this file.
 
-#[path = "../../../../graded/challenges/support/own_consensus.rs"]
+#[path = "../../../tests/graded/challenges/support/own_consensus.rs"]
 mod own_consensus;
-#[path = "../../../../graded/challenges/support.rs"]
+#[path = "../../../tests/graded/challenges/support.rs"]
 mod support;
 
 use challenges::given::own_consensus::{Config, Id, Op, Ret};
