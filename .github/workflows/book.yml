@@ -1,5 +1,5 @@
 # Publishes the book on GitHub Pages, with the compiled references that its live pictures run.
-# A push only publishes it once you've turned that on: see "Publish the book" in tests/proofs/docs/releases.md.
+# A push only publishes it once you've turned that on: see "Publish the book" in tests/docs/releases.md.
 name: Book
 on:
   push:

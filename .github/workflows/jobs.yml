@@ -1,5 +1,5 @@
 # Runs the jobs of tests/proofs/jobs.toml, each on a machine of its own. Learners push this file too, so little runs until the repository
-# variable RUN_WORKFLOWS is `true`. "On GitHub" in tests/proofs/docs/proofs.md has the details.
+# variable RUN_WORKFLOWS is `true`. "On GitHub" in tests/docs/proofs.md has the details.
 name: Jobs
 on:
   pull_request:

@@ -1,7 +1,7 @@
 //! What the tests of a whole lab share. Each lab has such a test in its `everything.rs`.
 //!
 //! A graded swarm switches off what its stage does not teach. These tests switch everything on: each run has its own mix of
-//! roles, settings and fault rates. `tests/proofs/docs/everything.md` says how to run one, and how to replay a failure.
+//! roles, settings and fault rates. `tests/docs/bugs.md` says how to run one, and how to replay a failure.
 
 use node::Node;
 use sim::{Draw, Faults, ms};

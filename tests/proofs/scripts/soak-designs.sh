@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../../.."
 lab=${1:?name a lab} seeds=${2:-2000} keys=${3:-50} designs=("${@:4}")
 proofs=tests/proofs/labs/$lab copy=$PWD/target/soak-designs
 if [ ${#designs[@]} -eq 0 ]; then
-  for path in reference "$proofs"/variants/* "$proofs"/foreign "$proofs"/designs/*; do
+  for path in reference "$proofs"/variants/* "$proofs"/foreign "solutions/$lab"/{variants,designs}/*; do
     if [ "$path" = reference ] || [ -e "$path" ]; then path=${path##*/} && designs+=("${path%.*}"); fi
   done
 fi
@@ -20,12 +20,14 @@ judged=$(awk -F'"' '/^ *{ name = .* kind = "judged"/ { print $2 }' "tests/graded
 build() {
   local target=(--package "$lab-solution" --test stages) src=$copy/solutions/$lab/src
   cp -r "solutions/$lab/src/." "$src"
-  if [ -f "$proofs/designs/$1.rs" ]; then
+  if [ -f "solutions/$lab/designs/$1.rs" ]; then
     target=(--package lab-proofs --test "$lab-$1")
   elif [ -f "$proofs/variants/$1.md" ]; then
     sed -n '/^--- /,/^```$/{/^```$/!p;}' "$proofs/variants/$1.md" | patch --silent -p1 -d "$copy" >&2 || return
   elif [ "$1" = foreign ]; then
     cp "$proofs"/foreign/*.rs "$src" || return
+  elif [ -d "solutions/$lab/variants/$1" ]; then
+    cp "solutions/$lab/variants/$1"/*.rs "$src" || return
   elif [ "$1" != reference ]; then
     cp "$proofs/variants/$1"/*.rs "$src" || return
   fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the workbook as Windows programs, under wine. docs/platforms.md says what this shows and what wine hides.
+# Runs the workbook as Windows programs, under wine. tests/docs/programs.md says what this shows and what wine hides.
 #
 #   wine.sh test        `cargo test`, cross-compiled
 #   wine.sh window      the first ten minutes with the Windows toolchain: the window, the book and the debugger

@@ -1,4 +1,4 @@
-//! `cargo jobs` runs the checks that `tests/proofs/jobs.toml` declares. `tests/proofs/docs/proofs.md` is its manual.
+//! `cargo jobs` runs the checks that `tests/proofs/jobs.toml` declares. `tests/docs/proofs.md` is its manual.
 //!
 //! [`table`] reads the jobs. [`changes`] says which jobs are about a change, and [`gate`] fills the
 //! changed files into their steps. [`schedule`] starts jobs side by side, and [`run`] runs one, unless

@@ -205,7 +205,7 @@ fn a_replay_never_leads_into_the_spoilers() {
 }
 
 #[test]
-#[ignore = "prints the table in tests/proofs/docs/measurements.md"]
+#[ignore = "prints the table in tests/docs/measurements.md"]
 fn catch_rates() {
     println!("| board | mistake | our suite | random clients, every fault at 5% |");
     for (board, (mistake, _)) in (1..).zip(BOARDS) {

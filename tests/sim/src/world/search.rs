@@ -1,6 +1,6 @@
 //! One run of a [`Search`]. It's a series of short *phases*, each with its own faults and requests.
 //! After some of them, a *probe* queries a copy of the world to expose any damage.
-//! `tests/proofs/docs/search.md` explains the design.
+//! `tests/docs/search.md` explains the design.
 //!
 //! A replay doesn't copy the world. It plays the phases that were kept, then the kept steps of the
 //! probe, and then runs to the end. A phase that was left out takes no time, so shrinking makes the

@@ -60,7 +60,7 @@
 //! - `screens` updates its snapshots if you run its test with `INSTA_UPDATE=always`.
 //!
 //! To measure a rule on many mistakes, see "How useful the reports are" in
-//! `tests/proofs/docs/measurements.md`.
+//! `tests/docs/measurements.md`.
 
 mod budget;
 mod case;

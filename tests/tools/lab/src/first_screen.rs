@@ -1,6 +1,6 @@
 //! Keeps the user informed while `lab` builds the program for their command.
 //!
-//! The first build takes minutes, so a new learner gets their first task in the terminal and its
+//! The first build takes a while, so a new learner gets their first task in the terminal and its
 //! chapter on a [`WaitingPage`] in the meantime.
 
 use crate::browser;

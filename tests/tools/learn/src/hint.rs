@@ -38,7 +38,9 @@ pub fn command(workbook: &Workbook, args: &args::Hint) -> Result<(), Error> {
     {
         if !style::interactive() {
             return Err(Error::Usage(format!(
-                "{cost}. To see it, run `cargo lab hint --yes`"
+                "{cost}. To see it, run `cargo lab hint {} {} --yes`",
+                lab.name,
+                stage.number()
             )));
         }
         if !style::confirm(&format!("{cost}. Show it?")) {

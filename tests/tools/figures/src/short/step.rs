@@ -48,7 +48,7 @@ pub struct Step {
     title: String,
 }
 
-/// How the book presents a step. See `tests/proofs/docs/short-course.md` for details.
+/// How the book presents a step. See `tests/docs/short-course.md` for details.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct View {

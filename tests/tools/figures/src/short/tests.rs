@@ -7,7 +7,7 @@
 use super::*;
 use std::path::PathBuf;
 
-/// The budget for the whole course, from `tests/proofs/docs/short-course.md`.
+/// The budget for the whole course, from `tests/docs/short-course.md`.
 const MAX_COURSE_HOURS: u32 = 16;
 
 /// Files that tell the learner how long the course takes, relative to the book's sources.
