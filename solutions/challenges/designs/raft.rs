@@ -17,7 +17,10 @@ struct Settings(KvConfig);
 
 impl From<Config> for Settings {
     fn from(config: Config) -> Self {
-        Settings(KvConfig { raft: dist_raft::Config::new(config.servers), compact_every: Some(16) })
+        Settings(KvConfig {
+            raft: dist_raft::Config::new(config.servers),
+            compact_every: Some(16),
+        })
     }
 }
 
@@ -28,8 +31,12 @@ struct Adapter {
     letters: BTreeMap<OpId, char>,
 }
 
-const KV: Role<Adapter, Kv> =
-    Role { dir: "", cfg: |settings| &settings.0, msg: |msg| msg, timer: |timer| timer };
+const KV: Role<Adapter, Kv> = Role {
+    dir: "",
+    cfg: |settings| &settings.0,
+    msg: |msg| msg,
+    timer: |timer| timer,
+};
 
 impl Adapter {
     fn kv(&mut self, cx: &mut Ctx<'_, Self>, run: impl FnOnce(&mut Kv, &mut Ctx<'_, Kv>)) {
@@ -55,12 +62,17 @@ impl Node for Adapter {
     type View = ();
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
-        Adapter { kv: cx.scope_boot(&KV), letters: BTreeMap::new() }
+        Adapter {
+            kv: cx.scope_boot(&KV),
+            letters: BTreeMap::new(),
+        }
     }
 
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, call: OpId, op: Op) {
         let op = match op {
-            Op::Get { key, .. } => KvOp::Read { key: key.to_string() },
+            Op::Get { key, .. } => KvOp::Read {
+                key: key.to_string(),
+            },
             Op::Append { id, key, letter } => {
                 self.letters.insert(call, letter);
                 let (Id(client, seq), key, text) = (id, key.to_string(), letter.to_string());

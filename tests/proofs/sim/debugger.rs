@@ -4,7 +4,7 @@ use crate::highest::{Design, Highest};
 use crate::judge::{JUDGE, scenario};
 use lab_debugger::{Description, Row, Run, Selection, Story, TraceFile, states};
 use node::{Addr, Ctx, LocalTime, Node, OpId, append_record, load, save};
-use sim::internal::trace::{Facts, Trace};
+use sim::internal::trace::Trace;
 use sim::internal::{RunSpec, WithoutDebug as _, parse_keys, print_keys, run, shrink};
 use sim::{After, Faults, Kept, Scenario, Script, Strike, ms};
 use std::collections::BTreeMap;
@@ -60,7 +60,7 @@ impl Node for Till {
     fn view(&self, _: LocalTime) {}
 }
 
-fn read(trace: &Trace, facts: &Facts) -> Run {
+fn read(trace: &Trace) -> Run {
     Run::new(TraceFile::from_json(&trace.to_json()).unwrap())
 }
 
@@ -68,13 +68,11 @@ fn play(schedule: impl FnOnce(&mut Script<Till>)) -> Run {
     let nodes = Scenario::<Till>::new("toy")
         .node(TILL, "till", "", ())
         .node(BANK, "bank", "", ());
-    let scenario = Scenario {
-        detailed: true,
-        ..nodes.showing_fields()
-    };
+    let mut scenario = nodes.showing_fields();
+    scenario.internal.detailed = true;
     let played = Script::play(&scenario, (), "", schedule);
     assert_eq!(played.failure, None);
-    read(&played.trace, &facts)
+    read(&played.trace)
 }
 
 fn text(run: &Run, only: &str) -> String {
@@ -250,12 +248,14 @@ fn a_node_without_debug_has_no_fields() {
     assert!(
         Scenario::<Shy>::new("toy")
             .showing_fields()
+            .internal
             .fields
             .is_none()
     );
     assert!(
         Scenario::<Till>::new("toy")
             .showing_fields()
+            .internal
             .fields
             .is_some()
     );
@@ -267,19 +267,15 @@ fn the_story_of_a_judged_failure_is_short_shows_the_lost_write_and_ends_at_the_w
         postponed_syncs: 1.0,
         ..Faults::network()
     };
-    let plain = Scenario {
-        focused: true,
-        ..scenario(
-            Design::AcksBeforeSync,
-            faults.after(After::Answer, Strike::PowerCut, 0.1),
-        )
+    let faults = faults.after(After::Answer, Strike::PowerCut, 0.1);
+    let mut plain = scenario(Design::AcksBeforeSync, faults);
+    plain.internal.focused = true;
+    let mut detailed: Scenario<Highest> = plain.clone().showing_fields();
+    detailed.internal.detailed = true;
+    let spec = |seed, kept: Vec<_>| RunSpec {
+        hash: true,
+        ..RunSpec::new(seed).keeping(kept).traced(true)
     };
-    let detailed = Scenario::<Highest> {
-        detailed: true,
-        ..plain.clone()
-    }
-    .showing_fields();
-    let spec = |seed, kept: Vec<_>| RunSpec::new(seed).keeping(kept).traced(true).hashed(true);
     let outcomes = (0..300).map(|seed| {
         (
             seed,
@@ -308,7 +304,7 @@ fn the_story_of_a_judged_failure_is_short_shows_the_lost_write_and_ends_at_the_w
             run(&plain, JUDGE, &spec(seed, kept.clone())).hash,
             "details change no run"
         );
-        let failed = read(&replay.trace.unwrap(), &replay.facts);
+        let failed = read(&replay.trace.unwrap());
         assert_tells_the_lost_write(&failed, shrunk.failure.at.as_micros());
 
         // Without the power cuts the run passes, and the story says where it leaves the failed one.
@@ -317,7 +313,7 @@ fn the_story_of_a_judged_failure_is_short_shows_the_lost_write_and_ends_at_the_w
             .filter(|key| key.kind != sim::FaultKind::AfterAnswer);
         let without = run(&detailed, JUDGE, &spec(seed, others.collect()));
         let story = Story::of(
-            &read(&without.trace.unwrap(), &without.facts),
+            &read(&without.trace.unwrap()),
             Some(&failed),
             &Selection::default(),
         );

@@ -11,11 +11,10 @@ use std::sync::Arc;
 
 fn searched(design: Design, faults: Faults<Highest>) -> Scenario<Highest> {
     let search = Search::probing(|turn, _| (turn.client == 1).then_some(Op::Read));
-    Scenario {
-        search: Some(search.with_crashes()),
-        focused: true,
-        ..scenario(design, faults)
-    }
+    let mut scenario = scenario(design, faults);
+    scenario.internal.search = Some(search.with_crashes());
+    scenario.internal.focused = true;
+    scenario
 }
 
 fn replay(scenario: &Scenario<Highest>, seed: u64, kept: Vec<FaultKey>) -> Trace {
@@ -71,20 +70,20 @@ fn a_replayed_run_is_recognised_by_the_keys_of_its_phases_and_of_its_schedule() 
 #[test]
 fn a_run_that_is_taken_over_lists_a_cut_before_its_first_loss() {
     let mut scenario = scenario(Design::Right, Faults::all());
-    scenario.detailed = true;
+    scenario.internal.detailed = true;
     let mut without_loss = 0;
     for seed in 0..10 {
         let spec = RunSpec::new(seed).traced(true);
-        scenario.takeover = None;
+        scenario.internal.takeover = None;
         let whole = run(&scenario, JUDGE, &spec).trace.unwrap();
         let Some(cut) = whole.events.iter().position(|it| it.k == Kind::Part) else {
             continue;
         };
-        scenario.takeover = Some(Takeover {
+        scenario.internal.takeover = Some(Takeover {
             after: cut + 1,
             choices: Vec::new(),
         });
-        let facts = run(&scenario, JUDGE, &spec).facts;
+        let facts = run(&scenario, JUDGE, &spec).trace.unwrap().facts;
         let listed = facts.faults.iter().find(|it| it.cuts_links);
         without_loss += usize::from(listed.expect("the cut is listed").lost.is_empty());
     }
@@ -137,7 +136,7 @@ fn each_fault_has_its_end_and_its_event_and_each_cut_has_lost_a_message() {
         for seed in 0..40 {
             let outcome = run(&scenario, JUDGE, &RunSpec::new(seed).traced(true));
             let trace = outcome.trace.unwrap();
-            for (fault, impact) in trace.faults.iter().zip(&facts.faults) {
+            for (fault, impact) in trace.faults.iter().zip(&trace.facts.faults) {
                 let text = &fault.text;
                 let lasts = ["crash", "paused", " cut ", "delays", "is slow", "is full"];
                 if lasts.iter().any(|word| text.contains(word)) {

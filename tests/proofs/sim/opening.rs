@@ -106,10 +106,9 @@ fn scenario(mistake: Mistake) -> Scenario<Register> {
     let nodes = Scenario::new("toy")
         .node(PRIMARY, "primary", "", mistake)
         .node(BACKUP, "backup", "", mistake);
-    Scenario {
-        detailed: true,
-        ..nodes
-    }
+    let mut scenario = nodes;
+    scenario.internal.detailed = true;
+    scenario
 }
 
 /// The run, with a verdict about the calls that `schedule` returns.
@@ -300,7 +299,7 @@ fn a_slow_operation_is_followed_to_the_timer_that_it_has_waited_for() {
         Vec::new()
     });
     file.trace.violation.as_mut().unwrap().is_about_load = true;
-    file.facts.is_about_latency = true;
+    file.trace.facts.is_about_latency = true;
     let ignored = ["backup gets Update{version: 2", "does nothing"];
     assert_points_to(
         &story(file),

@@ -21,10 +21,9 @@ fn search() -> Search<Highest> {
 
 /// No fault happens but those of the search.
 fn searched(design: Design, search: Search<Highest>) -> Scenario<Highest> {
-    Scenario {
-        search: Some(search),
-        ..scenario(design, Faults::none())
-    }
+    let mut scenario = scenario(design, Faults::none());
+    scenario.internal.search = Some(search);
+    scenario
 }
 
 fn traced(
@@ -180,10 +179,8 @@ fn gambler() -> Scenario<Gambler> {
 
 #[test]
 fn a_handler_crashes_between_its_syncs() {
-    let scenario = Scenario {
-        search: Some(Search::probing(|_, _| Some(())).with_crashes()),
-        ..gambler()
-    };
+    let mut scenario = gambler();
+    scenario.internal.search = Some(Search::probing(|_, _| Some(())).with_crashes());
     let failure = |seed| {
         let spec = RunSpec {
             seed,

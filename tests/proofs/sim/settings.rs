@@ -28,10 +28,8 @@ fn check(
 ) {
     let ways = [None, Some(search()), Some(search().aiming_at_old_answers())];
     for (way, search) in ways.into_iter().enumerate() {
-        let free = Scenario {
-            search,
-            ..scenario(Design::Right, faults.clone())
-        };
+        let mut free = scenario(Design::Right, faults.clone());
+        free.internal.search = search;
         let mut has_mattered = false;
         for seed in 0..40 {
             let draw = Draw::new(seed, 0);
@@ -153,7 +151,7 @@ fn no_operation_begins_after_its_time_and_no_event_after_the_end() {
     let set = |it: &mut Scenario<Highest>, draw| {
         (it.horizon, it.quiet) = (ms(500), ms(1_200));
         // Only a detailed trace marks the retries.
-        it.detailed = true;
+        it.internal.detailed = true;
         it.asks_after_faults = ms(last_ask(draw) - 500);
     };
     check(Faults::none(), &set, &|events, draw| {
@@ -249,10 +247,8 @@ fn only_refuses_a_second_limit_that_it_would_not_keep() {
 fn each_peer_is_a_hub_wherever_the_shared_node_stands() {
     for shared in NODES {
         let search = Some(search().sharing(shared));
-        let scenario = Scenario {
-            search,
-            ..scenario(Design::Right, Faults::none())
-        };
+        let mut scenario = scenario(Design::Right, Faults::none());
+        scenario.internal.search = search;
         let mut restarts = BTreeMap::from(NODES.map(|node| (node, 0)));
         for seed in 0..200 {
             for key in run(&scenario, JUDGE, &RunSpec::new(seed)).faults {

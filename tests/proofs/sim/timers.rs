@@ -170,10 +170,8 @@ fn a_search_makes_timers_late_only_if_it_is_asked_to() {
             pause_for: ms(5)..ms(60),
             ..Faults::none()
         };
-        let scenario = Scenario {
-            search: Some(search),
-            ..scenario().with_faults(faults)
-        };
+        let mut scenario = scenario().with_faults(faults);
+        scenario.internal.search = Some(search);
         let run = |seed| run(&scenario, AlarmIsFirst::default(), &RunSpec::new(seed));
         (0..100)
             .filter_map(|seed| Some(run(seed).failure?.violation.invariant))

@@ -268,6 +268,7 @@ impl<C: Challenge> Clients for (C, Scenario<C::Node>) {
         let (op, ret) = (typed(op), typed(ret));
         self.0.show(&op, &ret, lines);
         self.1
+            .internal
             .retired
             .map_or(Vec::new(), |retired| retired(&op, &ret))
     }

@@ -147,7 +147,7 @@ pub fn run<C: Challenge>(reports: Reports) {
         .into_iter()
         .fold(C::nodes(), |it, card| it.client(card.name, |_| None));
     let mut scenario = scenario.retrying(Retries::new(|ret| is_try_again(&json!(ret))));
-    scenario.focused = true;
+    scenario.internal.focused = true;
     let addrs = scenario.places.iter().map(|it| it.addr).collect();
     let progress = Promise::AtRest(
         PROGRESS,

@@ -32,7 +32,7 @@ pub fn servers(size: u32) -> Scenario<Server> {
     let mut run =
         empty_scenario::<Server>("Roll Call").showing_fields().lasting(FAULTS_FOR, QUIET_FOR);
     if size > SMALL {
-        run.draw = Some(follow_two);
+        run.internal.draw = Some(follow_two);
     }
     config.servers.iter().fold(run, add).success(|_| true)
 }

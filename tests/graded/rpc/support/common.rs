@@ -36,7 +36,7 @@ fn nodes(title: &str, clients: &[(Addr, &str)], config: &Config) -> Scenario<Obs
     let setup = |role| Setup { role, measured: false };
     let succeeded = |ret: &Ret| matches!(ret, Ret::Total(_));
     let mut scene = Scenario::new("rpc").titled(title).shown(show()).success(succeeded);
-    scene.fields = Some(Observed::fields);
+    scene.internal.fields = Some(Observed::fields);
     for &(client, name) in clients {
         scene = scene.node(client, name, "client", setup(CastConfig::Client(config.clone())));
     }

@@ -91,9 +91,7 @@ fn do_the_first_stage(laptop: &Laptop) {
     compare("4-failure", "2 passed, 1 failed");
 
     for file in ["message.rs", "client.rs", "server.rs"] {
-        let solved = laptop.read(&format!(
-            "solutions/rpc/variants/after-stage-1/{file}"
-        ));
+        let solved = laptop.read(&format!("solutions/rpc/variants/after-stage-1/{file}"));
         laptop.save(&format!("labs/rpc/src/{file}"), &solved);
     }
     compare("5-finished", "3 passed");

@@ -87,7 +87,7 @@ fn a_random_run_explains_a_wrong_audit_too() {
 /// A transfer on nine servers.
 fn transfer(is_replay: bool) -> Trace {
     let mut scenario = groups::<OnRaft>();
-    scenario.detailed = is_replay;
+    scenario.internal.detailed = is_replay;
     let played = Script::play(&scenario, (), "Progress", |run| {
         for server in all_servers::<OnRaft>() {
             run.seed_draws(server, server.0.into());

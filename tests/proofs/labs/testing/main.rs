@@ -194,7 +194,7 @@ fn an_excerpt_shows_the_calls_about_the_same_job() {
 fn a_replay_never_leads_into_the_spoilers() {
     for run in 0..15 {
         let mut scenario = STAGE_3.scenario(correct_version(run), run);
-        scenario.detailed = true;
+        scenario.internal.detailed = true;
         let spec = sim::internal::RunSpec { seed: run, trace: true, ..Default::default() };
         let trace = sim::internal::run(&scenario, (), &spec).trace.unwrap().to_json();
         assert!(trace.contains("board.rs"), "a detailed trace names lines of code");

@@ -93,7 +93,7 @@ fn a_replay_repeats_the_catch_and_stays_out_of_the_spoilers() {
         // The second run would be different if the first one's notes were still there.
         sim::internal::run(&scenario, WrongResponse::default(), &Default::default());
 
-        scenario.detailed = true;
+        scenario.internal.detailed = true;
         let spec = sim::internal::RunSpec { seed: run, trace: true, ..Default::default() };
         let outcome = sim::internal::run(&scenario, WrongResponse::default(), &spec);
         assert_eq!(plain_history(&outcome.calls), history, "board {board}");

@@ -32,10 +32,9 @@ pub fn scenario(name: &str) -> Scenario<Replica> {
 }
 
 fn searched(size: u32, design: Design, search: Search<Replica>) -> Scenario<Replica> {
-    Scenario {
-        search: Some(search),
-        ..cluster(size, design)
-    }
+    let mut scenario = cluster(size, design);
+    scenario.internal.search = Some(search);
+    scenario
 }
 
 fn cluster(size: u32, design: Design) -> Scenario<Replica> {

@@ -91,6 +91,15 @@ pub struct Cost {
     pub designs: Vec<(String, f64)>,
 }
 
+impl Cost {
+    /// Returns true if the solution is more than 5% cheaper than each of our designs. The margin
+    /// allows for rounding in their figures.
+    pub fn beats_all(&self) -> bool {
+        let is_beaten = |(_, cost): &(String, f64)| self.seen < 0.95 * cost;
+        !self.designs.is_empty() && self.designs.iter().all(is_beaten)
+    }
+}
+
 /// A file of recorded failures. Ours is `regressions.json` next to the graded tests, and a
 /// learner's is `.lab/regressions/<lab>.json`.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]

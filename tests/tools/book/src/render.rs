@@ -11,7 +11,7 @@ use mdbook_driver::config::Config;
 use mdbook_driver::errors::Error;
 use mdbook_html::HtmlHandlebars;
 use mdbook_renderer::{RenderContext, Renderer};
-use sim::trace::Trace;
+use sim::internal::trace::Trace;
 
 /// Searches `from` and its ancestors for `book/book.toml`, and returns that `book` directory.
 pub fn find_book(from: &Path) -> Result<PathBuf, String> {

@@ -53,7 +53,13 @@ pub const PROOFS: &str = "tests/proofs";
 
 /// A lab's files that give away its solution, wherever they are: in `tests/proofs/labs`, with its
 /// graded tests or with its reference. No handout has them.
-pub const LAB_PROOFS: [&str; 5] = ["variants", "designs", "further.md", "survivors.md", "puzzles"];
+pub const LAB_PROOFS: [&str; 5] = [
+    "variants",
+    "designs",
+    "further.md",
+    "survivors.md",
+    "puzzles",
+];
 
 /// Maps an included `assets/traces/…/NAME.md` to its trace, `NAME.json`. The Markdown file doesn't
 /// exist, because the book's build generates that listing from the trace.
@@ -220,11 +226,15 @@ impl Workbook {
 
     /// Returns the paths at which `name`, one of the [`LAB_PROOFS`], exists for this lab.
     pub fn proofs(&self, lab: &str, name: &str) -> Vec<PathBuf> {
-        [self.proofs_folder(lab), self.graded_folder(lab), self.solution_folder(lab)]
-            .into_iter()
-            .map(|dir| dir.join(name))
-            .filter(|path| path.exists())
-            .collect()
+        [
+            self.proofs_folder(lab),
+            self.graded_folder(lab),
+            self.solution_folder(lab),
+        ]
+        .into_iter()
+        .map(|dir| dir.join(name))
+        .filter(|path| path.exists())
+        .collect()
     }
 
     /// Returns the `.lab` directory, which has the learner's progress, backups and traces, and

@@ -35,7 +35,6 @@ use crate::results::store::Store;
 use crate::results::{Course, gradebook, rows, siblings, sources};
 use crate::roster::index::Index;
 use crate::roster::matching;
-use crate::submissions::selection::{self, Outcome};
 use crate::submissions::skeleton::Skeleton;
 use crate::submissions::{self, Identity, Student, inventory};
 use crate::text::print_escaped;
@@ -44,7 +43,6 @@ use hidden::HiddenTests;
 use lab::error::Error;
 use lab::style;
 use lab_core::workbook::Workbook;
-use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::stage_set::StageSet;
 use plan::Plan;
 use run::Run;
@@ -237,4 +235,38 @@ fn select_rows(
         }
     }
     Ok(names)
+}
+
+/// Scans the submissions directory, skipping the instructor's own files.
+fn take_inventory(
+    options: &Grade,
+    skeleton: &Skeleton,
+    known_digests: &BTreeSet<String>,
+) -> Result<inventory::Inventory, Error> {
+    let instructor_files: Vec<(&Path, &str)> = [
+        (Some(&options.output.dir), "it is the results directory"),
+        (options.roster.as_ref(), "it is the roster"),
+        (options.seed_key.as_ref(), "it is the seed key"),
+    ]
+    .into_iter()
+    .filter_map(|(path, reason)| Some((path?.as_path(), reason)))
+    .collect();
+
+    inventory::take(
+        &options.submissions,
+        options.names.as_ref(),
+        &instructor_files,
+        skeleton,
+        known_digests,
+    )
+}
+
+fn print_intro(course: &Course, earlier: Option<&Course>, restored_options: &[String], out: &Path) {
+    course.announce(earlier, out);
+    for option in restored_options {
+        style::put(&format!("  as in the last run: {option}\n"));
+    }
+    for skipped in &course.skipped {
+        print_escaped(&format!("skipped {}: {}\n", skipped.entry, skipped.reason));
+    }
 }

@@ -21,7 +21,7 @@ mod source;
 mod types;
 
 use serde_json::Value;
-use sim::trace::{Trace, figure};
+use sim::internal::trace::{Trace, figure};
 use std::fs;
 use std::path::Path;
 

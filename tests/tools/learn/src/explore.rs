@@ -2,7 +2,7 @@
 //!
 //! For every click, the book's server runs `cargo lab explore LAB --format json`, with the request
 //! on standard input and the response on standard output. No process survives between clicks, so
-//! each response comes from the newest code. The docs of `sim::interactive` follow a click through
+//! each response comes from the newest code. The docs of the simulator's `interactive` follow a click through
 //! the files.
 //!
 //! This is separate from `sim::explore`, the exhaustive search that graded tests use.

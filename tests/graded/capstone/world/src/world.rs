@@ -112,9 +112,9 @@ impl World {
             .success(self.success)
             .may_stay_unanswered();
         let limits = self.limits;
-        scenario.focused = true;
-        scenario.draw = Some(draw::draw);
-        scenario.replay_advice = REPLAY_ADVICE;
+        scenario.internal.focused = true;
+        scenario.internal.draw = Some(draw::draw);
+        scenario.internal.replay_advice = REPLAY_ADVICE;
         if self.services.contains(&Service::Registry) {
             scenario = scenario.node(BALANCER, "balancer", "balancer", Boot::new(Balancer::boot));
         }

@@ -34,12 +34,3 @@ impl DesignCosts {
         }
     }
 }
-
-impl Cost {
-    /// Returns true if the solution is more than 5% cheaper than each of our designs. The margin
-    /// allows for rounding in their figures.
-    pub fn beats_all(&self) -> bool {
-        let is_beaten = |(_, cost): &(String, f64)| self.seen < 0.95 * cost;
-        !self.designs.is_empty() && self.designs.iter().all(is_beaten)
-    }
-}

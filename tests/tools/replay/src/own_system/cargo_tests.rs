@@ -226,7 +226,7 @@ impl CargoTests {
         {
             fs::write(earlier_path, earlier.to_json())?;
         }
-        sim::files::replace(&self.trace, &temp_path, &file.to_json())?;
+        sim::internal::replace_file(&self.trace, &temp_path, &file.to_json())?;
         Ok(())
     }
 
