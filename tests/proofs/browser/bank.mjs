@@ -1,5 +1,4 @@
 // `cargo lab real shards`, in the workbook that is the current folder. `cluster.sh` starts this.
-import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { accessible, check, done, finish, must, open } from './harness.mjs';
 import { cargo } from './programs.mjs';
@@ -29,12 +28,11 @@ await check('a bank that never answers an audit gets a short report, and no cred
   solve('let home = home_of(&amounts);', 'if amounts.len() > 2 { return; } let home = home_of(&amounts);');
   return real('--check', '--seconds', 1).ends(3, 'not checked yet Conserved', '(a read of 300 accounts) was first asked');
 });
-await check('another right bank passes on another right Raft, also under the judge', async () => {
+await check('another right bank passes on a foreign Raft from the whole route, also under the judge', async () => {
   solve();
   fs.cpSync('solutions/raft/src', 'labs/raft/src', { recursive: true });
-  const variant = fs.readFileSync('tests/proofs/labs/raft/variants/whole.md', 'utf8');
-  const input = variant.split(/^```(?:diff)?$/m)[1].replaceAll('/solutions/', '/labs/');
-  execFileSync('patch', ['--silent', '-p1'], { input });
+  await cargo('lab', 'route', 'raft', 'whole').ends(0);
+  fs.cpSync('tests/proofs/labs/raft/foreign-pipelined', 'labs/raft/src', { recursive: true });
   for (const stage of [1, 2, 3, 4, 5]) await cargo('lab', 'test', 'raft', String(stage)).ends(0);
   await passes('--own-raft');
   await cargo('test', '-p', 'shards-lab', '--features', 'own-raft', '--test', 's3_replicas').ends(0, '11 passed');
