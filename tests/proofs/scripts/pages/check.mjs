@@ -37,7 +37,8 @@ const ELSEWHERE = [
   [/servers\/two-phase-commit/, /^log\/(epoch|decisions)$/], // in the server's data directory
   [/servers\/hash-ring/, /^text\/event-stream$/], // a media type
   [/grading-a-class/, /\/hidden$|^tests\.(rs|toml)$/], // the instructor writes them
-  [/writing-a-lab/, /restart|variants\/simple|r1-bug/], // the same
+  [/writing-a-lab/, /restart|variants\/simple|r1-bug|whole-1-replica/], // the same
+  [/raft\/whole/, /^src\/whole\/$/], // for the modules that a learner adds
   [/clocks|when-not|kafka/, /^(badboy|doc|specifications)\/|^kafka-topics/], // files of other projects
   [/term\.md|4-publish|six-patterns/, /^(pay\/ann\/7|point\/|six-patterns\/limit)$/], // keys
   [/simulator/, /^tests\/mine\.rs$/], // of the labs that the page names, which a handout may lack

@@ -51,7 +51,7 @@ knows() {
     before=$word
   done
 }
-for name in target/release/raft-server{,-lab}; do eval "$name() { knows labs/servers/raft/src \"\$@\"; }"; done
+for name in .lab/bin/raft-server{,-lab}; do eval "$name() { knows labs/servers/raft/src \"\$@\"; }"; done
 
 cargo() {
   [ "$1" != lab ] || { runner "${@:2}" && return; }
