@@ -16,7 +16,9 @@ const read = (file) => fs.readFileSync(file, 'utf8');
 // Solves the learner's tasks so that each creates a file in `calls` when it runs, and one in
 // `programs` that's named after its executable. Returns the names of the files in `calls`.
 async function solve(lab) {
-  const files = fs.readdirSync(`labs/${lab}/src`, { recursive: true }).filter((name) => name.endsWith('.rs')).map((name) => `labs/${lab}/src/${name}`);
+  // The short course is on the guided route, so the whole route's files aren't compiled.
+  const isGuided = (name) => name.endsWith('.rs') && !name.startsWith('whole');
+  const files = fs.readdirSync(`labs/${lab}/src`, { recursive: true }).filter(isGuided).map((name) => `labs/${lab}/src/${name}`);
   const tasks = files.flatMap((file) => [...read(file).matchAll(/(fn (\w+)[^{]*\{)\s*todo!\("task/g)].map(([, head, name]) => ({ file, head, name })));
   await cargo('lab', 'solution', lab, '--write', '--yes').ends(0);
   for (const { file, head, name } of tasks) {
