@@ -1,5 +1,5 @@
 // A learner saves right and wrong code, and watches the book's pictures. `yours.sh` prepares the workbook and its server.
-// `--part figures --only NAME` checks the verdicts of one figure. It overwrites the learner's code in `--copy`.
+// `--part figures --only NAME` checks the verdicts of one figure, and `--part whole` the whole route. It overwrites the learner's code in `--copy`.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -61,6 +61,14 @@ function solveDifferently(lab, name = VARIANTS[lab]) {
   solve(`${lab}/src`);
   if (fs.statSync(variant).isDirectory()) fs.cpSync(variant, path.join(given.copy, 'labs', lab, 'src'), { recursive: true });
   else execFileSync('git', ['apply', '-p2', '--directory=labs'], { cwd: given.copy, input: fs.readFileSync(variant) });
+}
+
+// Puts the skeleton back, and returns the lab's `src`.
+function restoreSkeleton(lab) {
+  const sources = path.join(given.copy, 'labs', lab, 'src');
+  fs.rmSync(sources, { recursive: true });
+  fs.cpSync(new URL(`../../../labs/${lab}/src`, import.meta.url), sources, { recursive: true });
+  return sources;
 }
 
 // Saves the reference's file with one change, and returns the place of that change.
@@ -245,14 +253,35 @@ async function raft() {
   await learner.close();
 }
 
+async function wholeRoute() {
+  const solutions = { raft: 'foreign-pipelined', 'two-phase-commit': 'foreign-one-log' };
+  for (const run of runs.filter(({ lab, puzzle }) => lab in solutions && !puzzle)) {
+    await check(`whole route, ${run.page}: names an unwritten function of that route, and runs a foreign solution`, async () => {
+      const sources = restoreSkeleton(run.lab);
+      execFileSync('cargo', ['--quiet', 'lab', 'route', run.lab, 'whole'], { cwd: given.copy, stdio: 'pipe' });
+      const learner = await Learner.at(run);
+      await learner.switchTo('Yours');
+      if (!run.figure && !(await learner.problem())) await learner.key('End');
+      assert.match(await learner.problem(), /haven't written yet, in \w+::boot, at labs\/[\w-]+\/src\/whole/);
+
+      await learner.switchTo('Ours');
+      fs.cpSync(new URL(`../labs/${run.lab}/${solutions[run.lab]}`, import.meta.url), sources, { recursive: true });
+      await learner.switchTo('Yours');
+      if (!run.figure) await learner.key('End');
+      assert.equal(await learner.problem(), '');
+      if (run.figure) assert.equal((await learner.verdict())[0], 'right');
+      assert.ok(await learner.find('.fg-drawing > *, .cl-disc').first().isVisible());
+      await learner.close();
+    });
+  }
+}
+
 async function handout() {
   const switchable = runs.filter((run) => run.lab !== 'toys' && !run.puzzle && (run.lab !== 'rpc' || run.figure));
   await check('the handout has the figures, the first pictures and the elections', () => assert.ok(switchable.length >= 15));
   for (const run of switchable) {
     await check(`handout, ${run.page}: names an open task, and runs another right solution than ours`, async () => {
-      const sources = path.join(given.copy, 'labs', run.lab, 'src');
-      fs.rmSync(sources, { recursive: true });
-      fs.cpSync(new URL(`../../../labs/${run.lab}/src`, import.meta.url), sources, { recursive: true });
+      restoreSkeleton(run.lab);
       const learner = await Learner.at(run);
       await learner.switchTo('Yours');
       if (!run.figure && !(await learner.problem())) await learner.key('End');
@@ -310,6 +339,6 @@ async function figures() {
   for (const run of runs.filter(({ figure }) => figure && figure === (given.only ?? figure))) await verdicts(run);
 }
 
-const PARTS = { clone: [ring, raft], handout: [handout, figures], figures: [figures] };
+const PARTS = { clone: [ring, raft, wholeRoute], handout: [handout, figures], figures: [figures], whole: [wholeRoute] };
 for (const checks of PARTS[given.part]) await checks();
 await finish();
