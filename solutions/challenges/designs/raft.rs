@@ -1,7 +1,9 @@
 //! The second right design of Your Own Consensus: the Raft lab's [`Kv`], under the same judge. No learner compiles this file.
 
+#[rustfmt::skip]
 #[path = "../../../tests/graded/challenges/support/own_consensus.rs"]
 mod own_consensus;
+#[rustfmt::skip]
 #[path = "../../../tests/graded/challenges/support.rs"]
 mod support;
 

@@ -144,10 +144,10 @@ async function ring() {
   const saveUnhashed = () => save(RING, INSERT, 'self.points.insert(Point { position: replica.into(), ..self.point(&member, replica) });');
   const ownsAll = learner.find('.fg-drawing').getByText(/^100%$/);
   await check('nothing is compiled before the switch, and then the open task is named', async () => {
-    assert.ok(!fs.existsSync(`${given.builds}/yours`));
+    assert.ok(!fs.existsSync(`${given.builds}/lab-copies`));
     await learner.switchTo('Yours');
     assert.match(await learner.problem(), /haven't written yet, in \S+ \(task 1\.\d\), at labs\/hash-ring\/src\/\w+\.rs:\d+/);
-    assert.ok(fs.existsSync(`${given.builds}/yours`));
+    assert.ok(fs.existsSync(`${given.builds}/lab-copies`));
   });
   await check('a wrong ring is drawn wrong, and right after a save, in two tabs', async () => {
     await learner.follows(() => solve('hash-ring/src/slot.rs'));

@@ -23,7 +23,7 @@ reset_clone
 enter_clone
 build_lab_book
 cargo --quiet lab course handout "$work/handout" rpc lock cache hash-ring message-log two-phase-commit raft --yes
-rm -rf "$book_target/yours"
+rm -rf "$book_target/lab-copies"
 check clone "$clone"
 unset CARGO_TARGET_DIR CARGO_BUILD_BUILD_DIR
 check handout "$work/handout"

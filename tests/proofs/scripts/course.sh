@@ -15,7 +15,7 @@ git clone --quiet . "$states/workbook"
 (
   cd "$states/workbook"
   # The runner of this clone does the work; it finds the workbook by the folder it is called in.
-  lab() { cargo --quiet run --profile runner --manifest-path "$OLDPWD/Cargo.toml" --package lab -- "$@" >/dev/null; }
+  lab() { cargo --quiet run --profile runner --manifest-path "$OLDPWD/Cargo.toml" --package lab --no-default-features -- "$@" >/dev/null; }
   cp -r labs/lock ../skeleton
   lab solution lock --write --yes
   # Who has finished has written more own tests, too.

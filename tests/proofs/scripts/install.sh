@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The workbook as its users get it and keep it.
 #
-# Install: the program from the package and from the repository, then `lab new` in an empty folder.
+# Install: the program from a clone and from a git URL, then `lab new` in an empty folder.
 # Update: a workbook and a handout of each commit in tests/releases.txt take this release. No line of a learner is lost, no file in the old
 # release's list is left, and the points stay. So does a pinned version of Rust, unless a handout brings another.
 # A finished lab consists of that commit's reference and of `install/LAB.rs`, the own tests of a
@@ -30,21 +30,18 @@ done
 install_program() { # FOLDER OPTION…
   CARGO_TARGET_DIR=$place/$1/target cargo install --quiet --locked --root "$place/$1" "${@:2}"
 }
-rm -f "$target"/package/lab-*.crate
-# In a clone of its own: while it packs, no other build of the runner may see what it packs.
+# In a clone of its own, so that the program has the last commit and nothing else.
 git clone --quiet . "$place/clone"
-CARGO_TARGET_DIR=$target bash "$place/clone/tests/proofs/scripts/package.sh" --no-verify --quiet
-tar xzf "$target"/package/lab-*.crate -C "$place"
-install_program from-package --path "$place"/lab-*/
+install_program from-clone --path "$place/clone/tests/tools/lab"
 install_program from-repository --git "file://$repository" lab
-bash tests/proofs/scripts/new-system.sh "$place/from-package/bin/lab"
+bash tests/proofs/scripts/new-system.sh "$place/from-clone/bin/lab"
 
 # Every workbook is in this one folder in turn, so that all have the same build folder, and the crates are compiled once.
 workbook=$place/my-workbook new=$place/new
 export CARGO_TARGET_DIR=$target/install
 # A workbook gets no `.github`, and a list of its own.
 delivered() { git -C "$1" ls-tree -r HEAD | grep -vP '\t(\.github/|tests/release\.sha256$)'; }
-for source in from-package from-repository; do
+for source in from-clone from-repository; do
   lab=$place/$source/bin/lab
   cd "$place" && rm -rf "$workbook"
   if said=$("$lab" 2>&1) || [[ $said != *"lab new my-workbook"* ]]; then fail "$source: outside of a workbook: $said"; fi
@@ -58,9 +55,9 @@ for source in from-package from-repository; do
   echo "ok      $source: a new workbook from an empty folder"
 done
 said=$("$lab" list) && [[ $said == "0 of "* ]] || fail "lab list in the new workbook: $said"
-said=$(CARGO=no-such-cargo "$place/from-package/bin/lab" list 2>&1) || fail "the other program does not find what is built: $said"
-said=$(cargo lab list 2>&1) && [[ $said != *building* && $(grep -c Compiling <<<"$said") -le 1 ]] ||
-  fail "after lab list, cargo lab list compiles more than the package lab: $said"
+said=$(CARGO=no-such-cargo "$place/from-clone/bin/lab" list 2>&1) || fail "the other program does not find what is built: $said"
+said=$(cargo lab list 2>&1) && [[ $said != *building* && $(grep -c Compiling <<<"$said") -le 2 ]] ||
+  fail "after lab list, cargo lab list compiles more than the launcher and lab-base: $said"
 echo "ok      lab and cargo lab share what is built"
 cd "$place" && mv "$workbook" "$new"
 
@@ -122,7 +119,7 @@ update() { # NAME COMMAND…: what the learner has written is there afterwards, 
 default_rust=$(cd "$clone" && rustup show active-toolchain | cut -d ' ' -f 1)
 runner() {
   RUSTUP_TOOLCHAIN=$default_rust CARGO_TARGET_DIR=$clone_target CARGO_BUILD_BUILD_DIR=$clone_target \
-    cargo run --quiet --profile runner --manifest-path "$clone/Cargo.toml" --package lab -- "$@"
+    cargo run --quiet --profile runner --manifest-path "$clone/Cargo.toml" --package lab --no-default-features -- "$@"
 }
 
 # The progress of a learner who has passed every test of these labs up to this stage, caught every bug, and read each first hint.

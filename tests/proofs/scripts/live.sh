@@ -16,7 +16,7 @@ rustup target list --installed | grep -qx wasm32-unknown-unknown || rustup targe
 # Use this checkout's build of the command, which `course.sh` shares. Run it in the clone, because it leaves a pin in the workbook.
 manifest=$PWD/Cargo.toml
 reset_clone
-(cd "$clone" && cargo --quiet run --profile runner --manifest-path "$manifest" --package lab -- \
+(cd "$clone" && cargo --quiet run --profile runner --manifest-path "$manifest" --package lab --no-default-features -- \
   course handout "$work/handout" lock challenges capstone --hints 1 --yes)
 reset_clone
 enter_clone
@@ -30,7 +30,7 @@ node "$browser/live/audience.mjs" "$work/site"
 
 # The clone's programs do the work; they find the handout by the folder that they are called in.
 (cd "$work/handout" &&
-  LAB_BOOK=$lab_book cargo --quiet run --profile runner --manifest-path "$clone/Cargo.toml" --package lab -- site "$work/handout-site")
+  LAB_BOOK=$lab_book cargo --quiet run --profile runner --manifest-path "$clone/Cargo.toml" --package lab --no-default-features -- site "$work/handout-site")
 node "$browser/links.mjs" --name handout --site "$work/handout-site"
 [ "$(ls "$work/handout-site/assets/live/modules")" = toys.wasm ] || { echo "error: a handout's site must run the toys, and no reference"; exit 1; }
 node "$browser/same-run.mjs" "$work/handout-site" toys cargo --quiet lab live toys

@@ -11,7 +11,7 @@ git clone --quiet . "$place/workbook"
 cd "$place/workbook"
 
 # lab WORDS…: the runner of this clone does the work; it finds the workbook by the folder it is called in.
-lab() { cargo --quiet run --profile runner --manifest-path "$root/Cargo.toml" --package lab -- "$@"; }
+lab() { cargo --quiet run --profile runner --manifest-path "$root/Cargo.toml" --package lab --no-default-features -- "$@"; }
 fail() { echo "new-lab: FAILED: $1" >&2; exit 1; }
 
 lab course new-lab register

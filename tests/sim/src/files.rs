@@ -11,7 +11,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(20);
 /// file.
 ///
 /// On Windows, a rename fails while a virus scanner has either file open, so we retry for two
-/// seconds. `lab::portable` does the same, but a user's crate mustn't depend on it.
+/// seconds. `lab_base::portable` does the same, but a user's crate mustn't depend on it.
 pub fn replace(path: &Path, temp_path: &Path, text: &str) -> io::Result<()> {
     fs::write(temp_path, text)?;
 

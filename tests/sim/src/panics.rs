@@ -248,13 +248,21 @@ pub(crate) fn keeping_backtrace<T>(code: impl FnOnce() -> T) -> T {
     result
 }
 
-/// Converts backslashes to `/`, and removes everything up to the last `../`. The compiler reaches a
-/// learner's files, and some of the tests, through `../..`.
+/// Makes a location relative to the workbook, with `/` as its separator. The compiler reaches some
+/// files through `../..`, and knows those of another workspace by their full path.
 pub(crate) fn normalize_location(location: String) -> String {
     let location = location.replace('\\', "/");
-    match location.rsplit_once("../") {
+    let this_file = file!().replace('\\', "/");
+    let root = this_file
+        .strip_suffix("tests/sim/src/panics.rs")
+        .unwrap_or_default();
+    // A backtrace has the full path of the runner's copy, as in `…/lab-copies/PACKAGE/labs/…`.
+    let in_copy = location
+        .rsplit_once("/lab-copies/")
+        .and_then(|(_, rest)| rest.split_once('/'));
+    match location.rsplit_once("../").or(in_copy) {
         Some((_, rest)) => rest.to_string(),
-        None => location,
+        None => location.strip_prefix(root).unwrap_or(&location).to_string(),
     }
 }
 

@@ -1,7 +1,5 @@
 //! A page that controls processes on this machine: its port, its guard, its processes, and the scripts and styles that all such pages share.
 
-#[path = "../../../tools/lab/src/browser.rs"]
-mod browser;
 mod guard;
 #[cfg(unix)]
 pub mod supervised;
@@ -11,6 +9,7 @@ pub use guard::local_only;
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::routing::get;
 use axum::{Router, middleware};
+use lab_base::browser;
 use std::io;
 use std::net::TcpListener;
 

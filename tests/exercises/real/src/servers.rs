@@ -273,11 +273,10 @@ pub fn build_all(wanted: &[(&str, &str, &str)], build: Build) -> Result<Vec<Path
     }
 }
 
-/// The path in `"executable":"…"` of one of cargo's messages. Paths with a quote or a backslash
-/// are beyond this; a workbook in such a folder has other troubles first.
+/// Returns the executable that one of cargo's messages names.
 fn executable(line: &str) -> Option<PathBuf> {
-    let (_, rest) = line.split_once("\"executable\":\"")?;
-    Some(rest.split('"').next()?.into())
+    let message: serde_json::Value = serde_json::from_str(line).ok()?;
+    Some(message["executable"].as_str()?.into())
 }
 
 /// An unused port that this function has not returned before.

@@ -36,7 +36,7 @@ fn a_test_run_tells_verdicts_keeps_progress_and_a_failure_to_replay() {
     copy.lab("test toy 1")
         .ends_with(1)
         .has("toy 1   4 tests: 3 passed, 1 failed")
-        .has("FAILED      the_order_does_not_matter")
+        .has("FAILED      The order does not matter")
         .has("#2  server gets `Add 2`")
         .has(
             "seed 12, reduced to 1 fault from 9 · cargo lab replay toy the_order_does_not_matter\n",
@@ -125,7 +125,9 @@ fn hints_cost_what_they_say() {
         .has("H1  Add them.")
         .has("H2 caps this stage at 90%");
     // Without a terminal nobody can be asked.
-    copy.lab("hint toy 1").ends_with(2).has("--yes");
+    copy.lab("hint toy 1")
+        .ends_with(2)
+        .has("run `cargo lab hint toy 1 --yes`");
     let second = report(&copy, "hint toy 1 --format json", 0);
     assert_eq!(second["level"], 2);
     assert_eq!(second["text"], "There is an operator for it.");
@@ -304,9 +306,9 @@ fn junit_is_well_formed_and_counts_each_class() {
     );
     let said = copy.lab("grade toy --format junit");
     said.ends_with(1)
-        .has("<testsuites name=\"workbook\" tests=\"8\" failures=\"1\" errors=\"0\" skipped=\"4\">")
-        .has("<testcase classname=\"toy.s1\" name=\"two_and_two_are_four\"")
-        .has("<failure type=\"failed\" message=\"T-I2 Order: another order, another sum\">cargo lab replay toy")
+        .has("<testsuites name=\"workbook\" tests=\"8\" skipped=\"4\" failures=\"1\" errors=\"0\">")
+        .has("<testcase name=\"two_and_two_are_four\" classname=\"toy.s1\"")
+        .has("<failure message=\"T-I2 Order: another order, another sum\" type=\"failed\">cargo lab replay toy")
         .has("<skipped message=\"T-I3: task &lt;2.1&gt; &amp; more\"/>");
     let opened = said.out.matches("<testcase ").count();
     assert_eq!(opened, said.out.matches("</testcase>").count() + 3);

@@ -254,30 +254,33 @@ fn without_a_sandbox_nothing_is_run() {
         .has("Install bubblewrap");
     assert!(!class.copy.path("results").exists());
     for (line, text) in [
-        ("course grade in", "needs the directory"),
+        (
+            "course grade in",
+            "Usage: cargo lab course grade <FOLDER> <ASSIGNMENT>",
+        ),
         ("course grade in toy --shard 3/2", "3/20"),
         ("course grade in toy --names x", "needs one {student}"),
-        ("course mark", "has no command `mark`"),
-        ("course handout", "needs a new directory"),
+        ("course mark", "unrecognized subcommand 'mark'"),
+        ("course handout", "Usage: cargo lab course handout <FOLDER>"),
     ] {
         class.copy.lab(line).ends_with(2).has(text);
     }
-    class.copy.lab("course").ends_with(0).has("course merge");
+    class
+        .copy
+        .lab("course")
+        .ends_with(2)
+        .has("merge    Combine");
 }
 
 #[test]
-fn each_subcommand_has_its_own_help_and_names_what_it_ignores() {
+fn each_subcommand_has_its_own_help_and_options() {
     let class = Class::new("course_help");
     let help = class.copy.lab("course handout --help");
-    assert!(!help.ends_with(0).has("--hints N").out.contains("--shard"));
+    assert!(!help.ends_with(0).has("--hints <N>").out.contains("--shard"));
     class
         .grade("--dry-run --hints 2")
-        .ends_with(0)
-        .has("`cargo lab course grade` ignores --hints");
-    class
-        .grade("--hnits 2")
         .ends_with(2)
-        .has("`cargo lab course grade --help` lists the options");
+        .has("unexpected argument '--hints'");
 }
 
 #[test]

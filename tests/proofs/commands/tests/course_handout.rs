@@ -356,7 +356,7 @@ fn an_option_is_not_taken_for_a_value() {
     Copy::of_the_workbook("handout_option")
         .lab("course handout ../handout_option_out toy --course --yes")
         .ends_with(2)
-        .has("--course needs a value");
+        .has("a value is required for '--course <FILE>'");
 }
 
 #[test]
@@ -489,7 +489,7 @@ fn real_workbook(name: &str) -> Copy {
     if root.exists() {
         fs::remove_dir_all(&root).unwrap();
     }
-    for (path, file) in lab::archive::of_folder(&original).unwrap() {
+    for (path, file) in lab_source::contents::of_folder(&original).unwrap() {
         file.put(&root.join(path)).unwrap();
     }
     Copy { root }
@@ -513,7 +513,6 @@ fn stray_files_stay_out_of_a_real_handout_and_an_own_lab_goes_in_whole() {
         "labs/rpc/solved.zip",
         "labs/rpc/tests/solved.rs",
         "tests/course/gradescope/seed.key",
-        "tests/tools/lab/packed/workbook.tar",
     ];
     for path in listed.iter().chain(&private) {
         copy.write(path, &solution);

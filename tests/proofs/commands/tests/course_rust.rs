@@ -212,7 +212,7 @@ fn an_update_keeps_the_pin_that_an_earlier_release_brought() {
     let list = "tests/release.sha256";
     old.write(PIN, &pin_of("1.100.0"));
     old.lab("check release --write").ends_with(0);
-    let hash = lab::file_list::hash(old.read(PIN).as_bytes());
+    let hash = lab_source::file_list::hash(old.read(PIN).as_bytes());
     old.write(list, &format!("{}{hash}  {PIN}\n", old.read(list)));
     // The pin of a full workbook is its owner's, and isn't passed on.
     new.lab("course rust 1.96.0").ends_with(0);

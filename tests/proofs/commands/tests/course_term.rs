@@ -133,12 +133,14 @@ fn a_mistyped_command_option_or_assignment_gets_a_suggestion() {
         ("grade in week-1 --rooster list", "--roster"),
         ("grade in week-1 --dryrun", "--dry-run"),
         ("merge part --reprot=canvas", "--report"),
-        ("grade in weak-2", "week-2"),
     ] {
         copy.lab(&format!("course {words}"))
             .ends_with(2)
-            .has(&format!("did you mean `{meant}`?"));
+            .has(&format!("'{meant}'"));
     }
+    copy.lab("course grade in weak-2")
+        .ends_with(2)
+        .has("did you mean `week-2`?");
 }
 
 #[test]

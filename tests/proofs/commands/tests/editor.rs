@@ -205,7 +205,7 @@ fn the_editors_debugger_gets_one_stage_of_the_learners_code() {
     let settings = include_str!("../../../../.vscode/settings.json").replace("rpc-lab", "toy-lab");
     let launch = &parse(&settings)["launch"]["configurations"][0];
     let words = launch["cargo"]["args"].as_array().unwrap();
-    let mut cargo = lab::cargo::command();
+    let mut cargo = lab_base::cargo::command();
     cargo.args(words.iter().filter_map(Value::as_str));
     let said = Said::of(cargo.current_dir(&copy.root).output().unwrap());
     said.has("toy-lab").has("s1_sum.rs (target/debugger/");

@@ -71,7 +71,7 @@ fn the_end_of_each_wrong_solution_has_its_name() {
         .has("S1 caught by nothing_has_no_largest (explorer, T-I3): A largest")
         .has("E1 caught by a_negative_largest_is_found (script, T-I4): The largest")
         .has("L1 SURVIVED (every vector, script and exploration passes): A sum")
-        .has("P1 DOES NOT APPLY: `add` in src/lib.rs has no `left - right`: A place")
+        .has("P1 DOES NOT APPLY: `add` in src/lib.rs has no line `left - right`: A place")
         .has("C1 DOES NOT COMPILE: error[E0308]: mismatched types")
         .has("toy: not caught: L1, P1, C1");
     // With the swarms, luck is told and does not count.

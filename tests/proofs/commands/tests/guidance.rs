@@ -4,7 +4,7 @@
 
 use crate::support::Copy;
 use crate::support::seat::{KEYS, Seat};
-use lab::style::without_colors;
+use lab_base::style::without_colors;
 
 const MANIFEST: &str = "tests/graded/toy/lab.toml";
 const SOURCE: &str = "labs/toy/src/lib.rs";
@@ -219,7 +219,7 @@ fn the_window_names_the_task_that_will_turn_a_test_green() {
     copy.edit(SOURCE, "todo!(\"task 1.1\")", sum);
     seat.wait_for("1 passed, 3 to do");
     let screen = seat.wait_for(KEYS);
-    let (above_the_rest, _) = screen.split_once("two_and_two").unwrap();
-    assert!(above_the_rest.contains("a_sum_of_nothing"), "{screen}");
+    let (above_the_rest, _) = screen.split_once("Two and two").unwrap();
+    assert!(above_the_rest.contains("A sum of nothing"), "{screen}");
     assert!(!screen.contains("any more tests pass"), "{screen}");
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::Command;
 
 fn cargo(folder: &Path, line: &str) -> Command {
-    let mut cargo = lab::cargo::command();
+    let mut cargo = lab_base::cargo::command();
     cargo.args(line.split(' ')).current_dir(folder);
     cargo
         .env_remove("CARGO_TARGET_DIR")

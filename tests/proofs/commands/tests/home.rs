@@ -180,7 +180,7 @@ fn without_a_terminal_there_are_plain_lines_and_no_keys() {
         }
         panic!("no {text:?} in {seen}");
     };
-    let first = until("the_order_does_not_matter");
+    let first = until("The order does not matter");
     assert!(first.contains("book      building"), "{first}");
     assert!(
         !first.contains('\x1b') && !first.contains("q quit"),
@@ -190,7 +190,7 @@ fn without_a_terminal_there_are_plain_lines_and_no_keys() {
     copy.write("labs/toy/src/lib.rs", &solution);
     let second = until("toy 1 is done");
     assert!(
-        second.contains("ok          the_order_does_not_matter"),
+        second.contains("ok          The order does not matter"),
         "{second}"
     );
     child.kill().unwrap();

@@ -183,12 +183,12 @@ fn a_fix_that_breaks_an_earlier_stage_does_not_count() {
 fn cargo_and_the_commands_work_in_the_hunts_folder() {
     let copy = started("hunt_folder");
     let folder = copy.path(".lab/hunts/odd-bill");
-    let mut cargo = lab::cargo::command();
+    let mut cargo = lab_base::cargo::command();
     cargo
         .args(["check", "--quiet", "--all-targets"])
         .current_dir(&folder);
     assert_eq!(Said::of(cargo.output().unwrap()).ends_with(0).err, "");
-    let plain = lab::cargo::command()
+    let plain = lab_base::cargo::command()
         .arg("test")
         .current_dir(&folder)
         .output();
@@ -321,7 +321,7 @@ fn the_window_leads_from_the_report_to_the_story() {
     seat.press(b'\n');
     let screen = seat.wait_for("q quit");
     assert!(
-        screen.contains("The number is too high.") && screen.contains("test_"),
+        screen.contains("The number is too high.") && screen.contains("Test 4"),
         "{screen}"
     );
     seat.press(b'h');

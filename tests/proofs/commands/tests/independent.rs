@@ -154,7 +154,7 @@ fn a_crate_that_the_lab_lacks_is_explained_without_cargo_add() {
         copy.write("labs/toy/src/lib.rs", &format!("{solution}{code}\n"));
         let said = copy.lab(command);
         said.ends_with(1)
-            .has("hint: you can't add a crate")
+            .has("t add a crate to a lab")
             .has("labs/toy/Cargo.toml");
         assert!(!said.err.contains("cargo add"), "{said:?}");
     }

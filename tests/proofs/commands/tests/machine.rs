@@ -81,6 +81,33 @@ fn old_files_in_the_place_of_others_are_compiled_after_a_plain_cargo_too() {
 }
 
 #[test]
+fn a_dependency_that_is_restored_from_a_backup_is_compiled_again() {
+    const SIM: &str = "tests/sim/src/lib.rs";
+    let copy = Copy::solved("restored_dependency");
+    let original = copy.read(SIM);
+    copy.write(SIM, &format!("{original}fn unused_marker() {{}}\n"));
+    copy.lab("test toy 1").ends_with(0).has("unused_marker");
+
+    copy.write(SIM, &original);
+    set_times(&copy.path("tests/sim/src"), UNIX_EPOCH);
+    let said = copy.lab("grade toy --stages 1");
+    assert!(
+        !said.has("Compiling sim").err.contains("unused_marker"),
+        "{said:?}"
+    );
+}
+
+#[test]
+fn a_unit_test_can_include_any_file_of_its_lab() {
+    const LIB: &str = "labs/toy/src/lib.rs";
+    let copy = Copy::solved("unit_test_data");
+    copy.write("labs/toy/data/four.txt", "4");
+    let test = "#[cfg(test)]\nmod tests {\n#[test] fn reads() { assert_eq!(include_str!(\"../data/four.txt\"), \"4\"); }\n}";
+    copy.write(LIB, &(copy.read(LIB) + test));
+    copy.lab("test toy --mine").has("ok          tests::reads");
+}
+
+#[test]
 fn a_save_compiles_only_what_it_has_changed() {
     let copy = Copy::solved("save");
     let compiles_lab = || {
@@ -141,7 +168,7 @@ fn a_build_from_the_future_is_not_taken_for_the_newest() {
     let quiet = "let outcome = \"passed\"; if outcome";
     copy.edit("tests/sim/src/lib.rs", "if outcome", quiet);
     copy.lab("test toy 1").ends_with(1);
-    copy.edit("tests/sim/src/lib.rs", "pub mod grade", "pub mod grades");
+    copy.edit("tests/sim/src/lib.rs", "pub fn grade", "pub fn grades");
     copy.lab("test toy 1").ends_with(1).has("4 not built");
 }
 

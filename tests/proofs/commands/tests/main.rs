@@ -14,6 +14,7 @@ mod course_hidden;
 mod course_left_out;
 mod course_merge;
 #[cfg(unix)]
+mod course_old_results;
 mod course_ready;
 mod course_results;
 mod course_roster;

@@ -132,22 +132,38 @@ fn each_command_answers_as_it_does_to_the_exact_names() {
 #[test]
 fn each_command_suggests_the_name_that_was_meant() {
     let copy = Copy::of_the_workbook("names_suggestions");
-    let with_lab = lab::commands::COMMANDS
-        .iter()
-        .filter(|it| it.words.contains("LAB"));
+    let with_lab = [
+        "test",
+        "list",
+        "goto",
+        "route",
+        "hint",
+        "replay",
+        "explore",
+        "hunt",
+        "diff",
+        "solution",
+        "reset",
+        "grade",
+        "real",
+        "shop --mine",
+        "bench",
+        "live",
+        "check",
+    ];
     let others = [
         "check stages",
         "course grade class",
         "course handout ../out",
     ];
-    for command in with_lab.map(|it| it.name).chain(others) {
+    for command in with_lab.into_iter().chain(others) {
         copy.lab(&format!("{command} tyo"))
             .ends_with(2)
             .has("did you mean `toy`?");
     }
+    copy.lab("tset").ends_with(2).has("'test'");
+    copy.lab("test --mnie").ends_with(2).has("'--mine'");
     for (line, meant) in [
-        ("tset", "test"),
-        ("test --mnie", "--mine"),
         ("test toy smu", "sum"),
         ("goto toy smu", "sum"),
         ("grade toy --stages smu", "sum"),

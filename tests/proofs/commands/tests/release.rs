@@ -171,7 +171,8 @@ fn with_jobs(name: &str) -> Copy {
 #[test]
 fn no_release_is_made_unless_all_is_committed_and_the_jobs_pass() {
     let copy = with_jobs("release_refused");
-    for version in ["", "1.2", "v1.2.0", "1.2.0-rc", "01.2.0"] {
+    copy.lab("release").ends_with(2).has("<VERSION>");
+    for version in ["1.2", "v1.2.0", "1.2.0-rc", "01.2.0"] {
         copy.lab(&format!("release {version}"))
             .ends_with(2)
             .has("three-part version number");

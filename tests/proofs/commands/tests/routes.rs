@@ -250,7 +250,7 @@ fn the_window_follows_a_switch_and_shows_the_open_tasks_failure() {
     let screen = seat.wait_for("Task 1.a");
     // Without the route's order, the stage's first test would be shown.
     assert!(
-        screen.contains("a_sum_of_nothing_is_zero") && !screen.contains("two_and_two"),
+        screen.contains("A sum of nothing is zero") && !screen.contains("Two and two"),
         "{screen}"
     );
     assert!(
@@ -333,7 +333,7 @@ fn a_handout_has_the_assigned_routes_and_neither_solution() {
 
     for handout in [both, whole, guided] {
         for dir in ["labs/toy", "solutions/toy"] {
-            for text in lab::skeleton::read_sources(&handout.path(dir))
+            for text in lab_source::skeleton::read_sources(&handout.path(dir))
                 .unwrap()
                 .values()
             {

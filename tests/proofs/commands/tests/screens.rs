@@ -133,7 +133,7 @@ fn first_stage_looks_the_same_with_a_users_settings() {
 #[ignore = "compiles the real runner"]
 fn first_stage_sends_no_escape_code_to_a_dumb_terminal() {
     let laptop = Laptop::with_settings(&[("TERM", "dumb")]);
-    let sent = Terminal::start(laptop.cargo_lab("watch")).bytes_until("count_twice");
+    let sent = Terminal::start(laptop.cargo_lab("watch")).bytes_until("count twice");
     let (_, ours) = sent.split_once("Distributed systems").unwrap();
     assert!(!ours.contains('\x1b'), "{ours:?}");
     assert_screen("test-1-skeleton", &Terminal::run(laptop.cargo_lab("test")));
@@ -159,10 +159,49 @@ fn first_stage_names_a_helper_and_never_shows_its_probe() {
     assert!(text.contains("| fn shouldRetry() {}"), "{text}");
     assert!(text.contains("also runs: shouldRetry"), "{text}");
 
-    // An inner attribute has to come first, so this doesn't compile with a probe.
+    // An inner attribute has to come before the probe.
     let text = test_with("fn shouldRetry() {\n#![allow(unused)]\n}\n");
-    assert!(!text.contains("error"), "{text}");
-    assert!(text.contains("Look at"), "{text}");
+    assert!(text.contains("also runs: shouldRetry"), "{text}");
+}
+
+#[test]
+#[ignore = "compiles the real runner"]
+fn first_stage_reports_a_compile_error_once_and_in_the_learners_own_line() {
+    let laptop = Laptop::with_settings(&[]);
+    let skeleton = laptop.read(CLIENT);
+    let last_line = skeleton.lines().count() + 1;
+    // In the second function, the probe comes before the error on the same line.
+    for (helper, column, builds) in [
+        ("fn helper(_: Missing) {}", 14, 1),
+        ("fn helper() { missing() }", 15, 2),
+    ] {
+        laptop.save(CLIENT, &format!("{skeleton}{helper}\n"));
+        let errors = Said::of(laptop.cargo_lab("test").output().unwrap()).err;
+        let location = format!("--> {CLIENT}:{last_line}:{column}\n");
+        assert_eq!(errors.matches(&location).count(), 1, "{errors}");
+        assert!(errors.contains(&format!("| {helper}\n")), "{errors}");
+        assert_eq!(
+            errors.matches("Compiling rpc-lab").count(),
+            builds,
+            "{errors}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "compiles the real runner"]
+fn first_stage_names_the_learners_file_for_a_panic_in_a_library() {
+    let laptop = Laptop::with_settings(&[]);
+    let overflow = "let _ = cx.cfg().timeout - std::time::Duration::MAX;";
+    laptop.save(CLIENT, &laptop.read(CLIENT).replacen(TODO, overflow, 1));
+    let output = Said::of(laptop.cargo_lab("test").output().unwrap());
+    assert!(
+        !output
+            .has(&format!("called from {CLIENT}:"))
+            .out
+            .contains("lab-copies"),
+        "{output:?}"
+    );
 }
 
 #[test]

@@ -40,7 +40,7 @@ fn the_tests_of_one_package_need_no_crate_with_other_features() {
     let all = crates(&[]);
     let labs = lab_core::workbook::manifest::lab_names(&root().join("tests/graded")).unwrap();
     let solutions: Vec<String> = labs.iter().map(|lab| format!("{lab}-solution")).collect();
-    let others = "node sim live lab-check lab-core lab-course lab-learn lab-end-to-end lab-proofs sim-proofs";
+    let others = "node sim live lab-check lab-core lab-course lab-grade lab-learn lab-end-to-end lab-proofs sim-proofs";
     for package in solutions
         .iter()
         .map(String::as_str)

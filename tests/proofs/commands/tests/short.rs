@@ -114,7 +114,7 @@ fn lent_code_earns_no_points_in_any_report() {
     let json = copy.lab("grade toy --format json").out;
     assert!(!json.contains("\"passed\""), "{json}");
     copy.lab("grade toy --format junit")
-        .has("tests=\"7\" failures=\"0\" errors=\"0\" skipped=\"7\"");
+        .has("tests=\"7\" skipped=\"7\" failures=\"0\" errors=\"0\"");
     copy.lab("short --leave").ends_with(0);
     copy.lab("list").has("0 of 3 stages done · 0/45 points");
 }

@@ -39,7 +39,7 @@ fn a_folder_with_other_files_is_left_alone() {
     copy.write("public/index.html", "mine");
     copy.lab("site public").ends_with(2).has("isn't empty");
     assert_eq!(copy.read("public/index.html"), "mine");
-    copy.lab("site").ends_with(2).has("name the folder");
+    copy.lab("site").ends_with(2).has("cargo lab site <FOLDER>");
 }
 
 #[test]

@@ -1,9 +1,9 @@
 //! The comments in the real references explain the answers, so they reach no skeleton and no hunt.
 
-use lab::rust_text::comments;
-use lab::skeleton::{self, Sources};
 use lab_core::hunt::{self, sources};
 use lab_core::workbook::Workbook;
+use lab_source::rust_text::comments;
+use lab_source::skeleton::{self, Sources};
 use std::path::Path;
 
 /// The comments from inside of the reference's tasks that `derived` has too. Starter code has its comments behind `// lab: starter`.

@@ -6,6 +6,7 @@ use lab_core::workbook::Workbook;
 use std::path::Path;
 
 const NAME: &str = "a_long_list_has_a_sum";
+const TITLE: &str = "A long list has a sum";
 
 /// A finished toy lab whose first stage has a step for a star, in which the sum of ten ones must be `wanted`.
 fn with_a_star(name: &str, wanted: u64) -> Copy {
@@ -29,13 +30,15 @@ fn a_failed_star_is_shown_and_costs_nothing() {
     let copy = with_a_star("stars_failed", 11);
     let said = copy.lab("test toy 1");
     said.ends_with(0).has("4 tests: 4 passed");
-    said.has(&format!("no star     {NAME}")).has("ten ones");
+    said.has(&format!("no star     {TITLE}")).has("ten ones");
     copy.lab("replay").has("ten ones");
     copy.lab(&format!("test toy 1 {NAME}"))
         .ends_with(0)
         .has("ten ones");
     let junit = copy.lab("grade toy --stages 1 --format junit");
-    junit.ends_with(0).has("tests=\"4\" failures=\"0\"");
+    junit
+        .ends_with(0)
+        .has("tests=\"4\" skipped=\"0\" failures=\"0\"");
     assert!(!junit.out.contains(NAME), "{}", junit.out);
     let list = copy.lab("list");
     assert!(!list.has("10 of 10").out.contains('★'), "{}", list.out);
@@ -48,12 +51,12 @@ fn a_star_is_earned_only_with_all_tests() {
     let (file, right) = ("labs/toy/src/lib.rs", copy.read("labs/toy/src/lib.rs"));
     copy.edit(file, "    left + right\n", "    left + right.min(1)\n");
     let red = copy.lab("test toy 1");
-    assert!(!red.ends_with(1).out.contains(NAME), "{}", red.out);
+    assert!(!red.ends_with(1).out.contains(TITLE), "{}", red.out);
     copy.write(file, &right);
     copy.lab("test toy 1")
         .ends_with(0)
-        .has(&format!("★           {NAME}"));
-    copy.lab("list").has("★ a long list has a sum");
+        .has(&format!("★           {TITLE}"));
+    copy.lab("list").has("★ A long list has a sum");
 }
 
 #[test]

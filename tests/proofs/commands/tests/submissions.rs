@@ -79,11 +79,11 @@ fn a_pipe_in_the_place_of_a_file_is_not_built() {
     let made = std::process::Command::new("mkfifo").arg(&pipe).status();
     assert!(made.unwrap().success());
     is_not_built(&copy, "table.rs is a pipe or a device");
-    // Our search skips hidden files, so only the compiler meets this one.
+    // Hidden files aren't copied, just as they aren't graded.
     std::fs::rename(&pipe, copy.path("labs/toy/src/.pipe")).unwrap();
     let include = "#[path = \".pipe\"]\nmod table;";
     copy.edit("labs/toy/src/lib.rs", "mod table;", include);
-    is_not_built(&copy, "a pipe where a file should be");
+    is_not_built(&copy, "labs/toy/src/.pipe");
 }
 
 #[test]

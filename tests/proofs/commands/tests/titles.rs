@@ -55,7 +55,7 @@ fn a_learners_reports_and_files_keep_their_names() {
         assert_eq!([&test["name"], &test["title"]], [NAME, TITLE]);
     }
     copy.lab("grade toy --stages 2 --format junit")
-        .has(&format!("<testcase classname=\"toy.s2\" name=\"{NAME}\""));
+        .has(&format!("<testcase name=\"{NAME}\" classname=\"toy.s2\""));
 }
 
 #[test]
@@ -74,7 +74,7 @@ fn an_instructors_reports_keep_their_names() {
     }
 
     let feedback = read("feedback.html");
-    let expected = "<strong>An empty list&#39;s largest is missing</strong>";
+    let expected = "<strong>An empty list's largest is missing</strong>";
     assert!(feedback.contains(expected), "{feedback}");
 }
 
@@ -103,7 +103,7 @@ fn a_failure_shows_its_title_and_its_function() {
     // This test has no run to replay.
     copy.lab("test toy 2")
         .ends_with(1)
-        .has("ok          the_largest_is_found\n")
+        .has("ok          The largest is found\n")
         .has(&format!("FAILED      {TITLE}"))
         .has(&format!(" fn {NAME}\n"));
     run_with_title(&copy, "replay toy", "Any order works")
@@ -139,7 +139,7 @@ fn commands_accept_a_title_however_it_was_copied() {
     // The replay page makes a sentence of a name that has no title.
     run_with_title(&copy, "test toy 2", "The largest is found")
         .ends_with(0)
-        .has("ok          the_largest_is_found");
+        .has("ok          The largest is found");
     run_with_title(&copy, "test toy 2", "An empty list")
         .ends_with(2)
         .has("has no test");

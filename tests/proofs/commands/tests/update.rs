@@ -417,6 +417,7 @@ fn a_command_that_cannot_update_says_what_to_do() {
 fn a_new_workbook_has_skeletons_and_a_first_commit() {
     // Who made the clone has worked in it.
     let copy = Copy::solved("new_from");
+    copy.lab("check release --write").ends_with(0);
     let _ = fs::remove_dir_all(copy.path("../new workbook"));
     let new = |copy: &Copy| {
         let mut command = copy.command("new");
@@ -454,7 +455,7 @@ fn a_new_workbook_has_skeletons_and_a_first_commit() {
         .ends_with(0)
         .has("because git is not installed");
     assert!(made.join("labs/toy/src/lib.rs").is_file());
-    copy.lab("new").ends_with(2).has("lab new my-workbook");
+    copy.lab("new").ends_with(2).has("lab new <FOLDER>");
 }
 
 #[test]

@@ -1,10 +1,10 @@
 //! How long histories take to judge, ours and other crates' on the same histories: a map of ten registers, ten clients.
 
 use crate::clock::{row, timed};
-use sim::history::{History, Instant, Operation, Told};
-use sim::linear::{Model, STEPS, self};
-use sim::txn::{End, Level, Mop, Txn, self};
 use sim::Draw;
+use sim::history::{History, Instant, Operation, Told};
+use sim::linear::{self, Model, STEPS};
+use sim::txn::{self, End, Level, Mop, Txn};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
 use todc_utils::{Action, History as Actions, Specification, WGLChecker};
 

@@ -1,105 +1,80 @@
-//! The command line of `cargo jobs`.
+//! The command line of `cargo jobs`. The doc comments here are its help.
 
+use clap::{ArgGroup, Parser};
 use lab_jobs::table::Kind;
-use lexopt::prelude::*;
 use std::num::NonZeroUsize;
-use std::time::Duration;
 
-pub const HELP: &str = "\
-cargo jobs: runs the checks of tests/proofs/jobs.toml
+const CHOOSE: &str = "Choose jobs (the choices add up)";
+const RUN: &str = "Run them";
+const PRINT: &str = "Or run nothing, and print this of the chosen jobs, or of all";
 
-Choose jobs. The choices add up:
-  NAME…          these jobs; `*` stands for any text, as in 'lab-*'
-  --quick        the jobs of .ci/run
-  --full         the jobs of the kind `full`
-  --all          the weekly run: the quick, full and slow jobs
-  --since REV    the quick jobs, and those about your changes since REV
-  --gate         with --since: only the linters, the unit tests of what has
-                 changed, and the quick and full jobs that are about it
-  --release      what a release needs: the quick jobs, and those that protect
-                 the data that users have stored
-
-Run them:
-  --fresh        also those that have passed already
-  --parallel N   N jobs at a time, and not 2
-  --timeout N    fail a job when one of its steps has run for N seconds
-  --verbose      print each job's log when the job ends
-
-Or run nothing, and print this of the chosen jobs, or of all:
-  --list         each job's last time in this clone, what it proves or why it is
-                 chosen, and whether it has passed at this commit
-  --names        their names
-  --inputs       the files that they are about, which are not all that they read
-  --missing      how to install what they lack: `apt PACKAGES` or `sh COMMAND`
-
-Exit code: 0 all passed, 1 a job failed, 2 wrong usage, 3 a job did not run.
-";
-
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub enum Action {
-    #[default]
-    Run,
-    List,
-    Names,
-    Inputs,
-    Missing,
-    Help,
-}
-
-#[derive(Default)]
+/// Runs the checks of tests/proofs/jobs.toml.
+#[derive(Parser)]
+#[command(bin_name = "cargo jobs")]
+#[command(
+    after_help = "Exit codes: 0 all passed, 1 a job failed, 2 wrong usage, 3 a job did not run"
+)]
+#[command(group = ArgGroup::new("print").args(["list", "print_names", "inputs", "missing"]))]
 pub struct Args {
-    pub action: Action,
+    /// These jobs; `*` stands for any text, as in 'lab-*'
+    #[arg(value_name = "NAME", help_heading = CHOOSE)]
     pub names: Vec<String>,
-    pub kinds: Vec<Kind>,
+    /// The jobs of .ci/run
+    #[arg(long, help_heading = CHOOSE)]
+    quick: bool,
+    /// The jobs of the kind `full`
+    #[arg(long, help_heading = CHOOSE)]
+    full: bool,
+    /// The weekly run: the quick, full and slow jobs
+    #[arg(long, help_heading = CHOOSE)]
+    all: bool,
+    /// The quick jobs, and those about your changes since REV
+    #[arg(long, value_name = "REV", help_heading = CHOOSE)]
     pub since: Option<String>,
+    /// With --since: only the linters, and the unit tests and the quick and full jobs of what changed
+    #[arg(long, requires = "since", help_heading = CHOOSE)]
     pub gate: bool,
+    /// What a release needs: the quick jobs, and those that protect the data that users have stored
+    #[arg(long, help_heading = CHOOSE)]
     pub release: bool,
+
+    /// Also those that have passed already
+    #[arg(long, help_heading = RUN)]
     pub fresh: bool,
+    /// N jobs at a time
+    #[arg(long, value_name = "N", default_value = "2", help_heading = RUN)]
+    pub parallel: NonZeroUsize,
+    /// Fail a job when one of its steps has run for N seconds
+    #[arg(long, value_name = "N", help_heading = RUN)]
+    pub timeout: Option<u64>,
+    /// Print each job's log when the job ends
+    #[arg(long, help_heading = RUN)]
     pub verbose: bool,
-    pub parallel: usize,
-    pub timeout: Option<Duration>,
+
+    /// Each job's last time in this clone, what it proves or why it's chosen, and whether it has passed
+    #[arg(long, help_heading = PRINT)]
+    pub list: bool,
+    /// Their names
+    #[arg(long = "names", help_heading = PRINT)]
+    pub print_names: bool,
+    /// The files that they're about, which aren't all that they read
+    #[arg(long, help_heading = PRINT)]
+    pub inputs: bool,
+    /// How to install what they lack: `apt PACKAGES` or `sh COMMAND`
+    #[arg(long, help_heading = PRINT)]
+    pub missing: bool,
 }
 
 impl Args {
-    pub fn parse() -> Result<Args, lexopt::Error> {
-        let mut args = Args {
-            parallel: 2,
-            ..Args::default()
-        };
-        let mut parser = lexopt::Parser::from_env();
-        while let Some(argument) = parser.next()? {
-            match argument {
-                Value(name) => args.names.push(name.string()?),
-                Long("quick") => args.kinds.push(Kind::Quick),
-                Long("full") => args.kinds.push(Kind::Full),
-                Long("all") => args.kinds.extend([Kind::Quick, Kind::Full, Kind::Slow]),
-                Long("release") => args.release = true,
-                Long("gate") => args.gate = true,
-                Long("since") => args.since = Some(parser.value()?.string()?),
-                Long("fresh") => args.fresh = true,
-                Long("parallel") => args.parallel = parser.value()?.parse::<NonZeroUsize>()?.get(),
-                Long("timeout") => {
-                    args.timeout = Some(Duration::from_secs(parser.value()?.parse()?))
-                }
-                Long("verbose") => args.verbose = true,
-                Long("list") => args.action = Action::List,
-                Long("names") => args.action = Action::Names,
-                Long("inputs") => args.action = Action::Inputs,
-                Long("missing") => args.action = Action::Missing,
-                Long("help") | Short('h') => args.action = Action::Help,
-                _ => return Err(argument.unexpected()),
-            }
-        }
-        if args.gate && args.since.is_none() {
-            return Err("`--gate` needs a base, such as `--since main`".into());
-        }
-        if args.action == Action::Run && !args.has_choice() {
-            return Err("choose the jobs, for example with `--since main`".into());
-        }
-        Ok(args)
+    pub fn kinds(&self) -> Vec<Kind> {
+        let mut kinds = Vec::new();
+        kinds.extend((self.quick || self.all).then_some(Kind::Quick));
+        kinds.extend((self.full || self.all).then_some(Kind::Full));
+        kinds.extend(self.all.then_some(Kind::Slow));
+        kinds
     }
 
     pub fn has_choice(&self) -> bool {
-        !self.names.is_empty() || !self.kinds.is_empty() || self.since.is_some() || self.release
+        !self.names.is_empty() || !self.kinds().is_empty() || self.since.is_some() || self.release
     }
 }

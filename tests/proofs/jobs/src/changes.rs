@@ -2,7 +2,7 @@
 
 use crate::git;
 use crate::table::{Job, Table};
-use lab::error::Error;
+use lab_base::error::Error;
 use std::collections::BTreeSet;
 use std::path::Path;
 

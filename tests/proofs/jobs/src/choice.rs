@@ -1,7 +1,7 @@
 //! The jobs that a command line chooses.
 
 use crate::args::Args;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_jobs::changes::Changes;
 use lab_jobs::machine::Machine;
 use lab_jobs::table::{Job, Kind, Table, matches};
@@ -19,7 +19,7 @@ pub fn choose(args: &Args, table: &Table, machine: &Machine) -> Result<Choice, E
     for name in &args.names {
         check_name(table, name)?;
     }
-    let mut kinds = args.kinds.clone();
+    let mut kinds = args.kinds();
     let mut changes = None;
     if let Some(revision) = &args.since {
         match git::merge_base(&machine.root, revision) {

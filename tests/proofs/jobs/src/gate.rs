@@ -4,7 +4,7 @@ use crate::changes::Changes;
 use crate::machine::Machine;
 use crate::packages;
 use crate::table::{Job, Kind};
-use lab::error::Error;
+use lab_base::error::Error;
 
 /// In a step: the changed files that the job is about, and that still exist.
 const FILES: &str = "{files}";

@@ -1,6 +1,6 @@
 //! What git knows about the repository's files and commits.
 
-use lab::error::Error;
+use lab_base::error::Error;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -1,7 +1,7 @@
 //! The environment of a job's steps, and which programs it has.
 
 use crate::table::{Job, Table};
-use lab::error::Error;
+use lab_base::error::Error;
 use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

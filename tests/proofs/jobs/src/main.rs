@@ -4,9 +4,10 @@ mod args;
 mod choice;
 mod report;
 
-use args::{Action, Args};
-use lab::error::{self, Error};
-use lab::style::put;
+use args::Args;
+use clap::Parser;
+use lab_base::error::{self, Error};
+use lab_base::style::put;
 use lab_jobs::machine::Machine;
 use lab_jobs::passes::{Passes, Tested};
 use lab_jobs::run::{Runner, Verdict};
@@ -15,11 +16,10 @@ use lab_jobs::{git, schedule};
 use report::Ended;
 use std::collections::BTreeSet;
 use std::process::ExitCode;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 fn main() -> ExitCode {
-    let args = Args::parse().map_err(|why| Error::Usage(format!("{why}. See `cargo jobs --help`")));
-    error::exit_code(args.and_then(|args| execute(&args)))
+    error::exit_code(execute(&Args::parse()))
 }
 
 fn execute(args: &Args) -> Result<u8, Error> {
@@ -30,22 +30,32 @@ fn execute(args: &Args) -> Result<u8, Error> {
     let passes = Passes::open(&machine)?;
     let jobs: Vec<&Job> = choice.jobs.iter().map(|(job, _)| job).collect();
     let mut code = error::GOOD;
-    match args.action {
-        Action::Run => code = run(args, &table, &machine, &passes, &jobs)?,
-        Action::Help => put(args::HELP),
-        Action::Names => jobs.iter().for_each(|job| put(&format!("{}\n", job.name))),
-        Action::Missing => print_missing(&table, &machine, &jobs),
-        Action::List => print_list(&table, &machine, &passes, &choice.jobs),
-        Action::Inputs => {
-            for path in git::files(&root)? {
-                if jobs.iter().any(|job| job.is_about(&path)) {
-                    put(&format!("{path}\n"));
-                }
+    if args.print_names {
+        for job in &jobs {
+            put(&format!("{}\n", job.name));
+        }
+        return Ok(code);
+    } else if args.missing {
+        print_missing(&table, &machine, &jobs);
+        return Ok(code);
+    } else if args.inputs {
+        for path in git::files(&root)? {
+            if jobs.iter().any(|job| job.is_about(&path)) {
+                put(&format!("{path}\n"));
             }
         }
+        return Ok(code);
+    } else if args.list {
+        print_list(&table, &machine, &passes, &choice.jobs);
+    } else if args.has_choice() {
+        code = run(args, &table, &machine, &passes, &jobs)?;
+    } else {
+        return Err(Error::Usage(
+            "choose the jobs, for example with `--since main`. See `cargo jobs --help`".into(),
+        ));
     }
+
     if args.gate
-        && matches!(args.action, Action::Run | Action::List)
         && let Some(base) = &args.since
     {
         let left = choice.left_for_later;
@@ -94,7 +104,12 @@ fn run(
     passes: &Passes,
     jobs: &[&Job],
 ) -> Result<u8, Error> {
-    let runner = Runner::new(table, machine, passes, args.timeout)?;
+    let runner = Runner::new(
+        table,
+        machine,
+        passes,
+        args.timeout.map(Duration::from_secs),
+    )?;
     if let Tested::Other(why) = &passes.tested {
         if args.release {
             return Err(Error::Environment(format!(
@@ -110,7 +125,7 @@ fn run(
         }
     }
     let start = Instant::now();
-    let ended = schedule::run_all(jobs, args.parallel, |job| run_one(args, &runner, job));
+    let ended = schedule::run_all(jobs, args.parallel.get(), |job| run_one(args, &runner, job));
     Ok(report::summarize(&ended, start.elapsed().as_secs()))
 }
 

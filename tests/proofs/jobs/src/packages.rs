@@ -1,7 +1,7 @@
 //! Which of the packages that `cargo test` tests are built from given files.
 
 use crate::machine::Machine;
-use lab::error::Error;
+use lab_base::error::Error;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -3,7 +3,7 @@
 use crate::git;
 use crate::machine::Machine;
 use crate::table::Job;
-use lab::error::Error;
+use lab_base::error::Error;
 use std::path::{Path, PathBuf};
 use std::{env, fmt, fs};
 

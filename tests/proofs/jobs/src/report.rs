@@ -1,7 +1,7 @@
 //! What a run of jobs prints.
 
-use lab::error::{ENVIRONMENT, GOOD, NOT_GREEN};
-use lab::style::put;
+use lab_base::error::{ENVIRONMENT, GOOD, NOT_GREEN};
+use lab_base::style::put;
 use lab_jobs::run::Verdict;
 use std::fs;
 use std::path::PathBuf;

@@ -4,7 +4,7 @@ use crate::git;
 use crate::machine::Machine;
 use crate::passes::Passes;
 use crate::table::{Job, Kind, Table};
-use lab::error::Error;
+use lab_base::error::Error;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Write};
 use std::path::PathBuf;

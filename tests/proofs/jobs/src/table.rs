@@ -1,7 +1,7 @@
 //! Reads the job table.
 
 use crate::git;
-use lab::error::Error;
+use lab_base::error::Error;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::fs;

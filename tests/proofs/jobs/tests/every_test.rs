@@ -24,7 +24,7 @@ fn texts(root: &Path) -> Texts {
             .any(|end| path.ends_with(end))
     };
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).replace("\r\n", "\n");
-    let files = lab::archive::of_folder(root).unwrap().into_iter();
+    let files = lab_source::contents::of_folder(root).unwrap().into_iter();
     files
         .filter(|(path, _)| is_read(path))
         .map(|(path, file)| (path, text(&file.bytes)))

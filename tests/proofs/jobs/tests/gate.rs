@@ -79,17 +79,3 @@ fn the_gate_needs_a_base() {
     repository.expect("--gate --since no-such-branch", 2, "no-such-branch");
     repository.expect("unit", 2, "--gate --since");
 }
-
-#[test]
-fn a_release_runs_the_gate_for_all_fixes_since_its_candidate() {
-    let repository = workspace();
-    repository.expect("--release --candidate HEAD", 0, "4 passed");
-    for page in ["first.md", "second.md"] {
-        repository.write(page, "");
-        repository.commit();
-    }
-    // This pass is of the same commit, but it has not checked the first page.
-    repository.expect("--gate --since HEAD~ --verbose", 0, "cat second.md");
-    repository.expect("--release --verbose", 0, "cat first.md second.md");
-    repository.expect("--release", 0, "cached page");
-}

@@ -1,118 +1,119 @@
-//! Parses the command line of `cargo lab check`. Its help text is in `lab::commands`.
+//! The command lines of `cargo lab check` and `cargo lab release`. The doc comments are their help.
 
-use lab::command_line::CommandLine;
-use lab::commands::CHECKS;
-use lab::error::Error;
+use clap::{Args, Parser, Subcommand};
 use std::path::PathBuf;
 
-/// A subcommand and its options.
-///
-/// `write` regenerates stale files instead of failing, and `seeds` is the number of seeds per
-/// random test. The lab and IDs that follow a subcommand are left to
-/// [`Chosen`](crate::chosen::Chosen).
-pub enum Check {
-    /// No subcommand: the full check of one lab, or of all of them.
-    Labs(LabOptions),
-    /// The checks that don't need a compiler.
-    Files {
-        write: bool,
-    },
-    Links,
-    Generated {
-        write: bool,
+#[derive(Parser)]
+pub enum CommandLine {
+    #[command(args_conflicts_with_subcommands = true, disable_help_subcommand = true)]
+    Check {
+        #[command(subcommand)]
+        check: Option<Check>,
+        #[command(flatten)]
+        labs: LabOptions,
     },
     Release {
-        write: bool,
-    },
-    /// Each stage can be passed without solving a later one.
-    Stages,
-    /// Tests start to pass as the learner solves one task after another.
-    Tasks,
-    /// The steps of the short course work as described.
-    Short,
-    /// Each bug hunt fails at first, and passes with our fix.
-    Hunts,
-    /// The tests catch the mutations that cargo-mutants suggests.
-    Mutants,
-    /// The tests catch the wrong solutions in `further.md`.
-    Further {
-        seeds: Option<u64>,
-    },
-    /// The tests work on solutions that were written without looking at them.
-    Foreign {
-        /// The directory in which to save what a learner would see of each failure.
-        screens: Option<PathBuf>,
-        seeds: Option<u64>,
-    },
-    /// The tests accept other correct solutions.
-    Variants {
-        seeds: Option<u64>,
+        /// Such as 1.2.0. The clone can't have uncommitted changes, and nothing is pushed
+        version: String,
     },
 }
 
-/// The options of `cargo lab check [LAB]`, without a subcommand.
-pub struct LabOptions {
-    /// The lab to check, or `None` for all of them.
-    pub lab: Option<String>,
+#[derive(Subcommand)]
+pub enum Check {
+    /// Everything that doesn't need a compiler: skeletons, diffs, points, links
+    Files(Write),
+    /// The manifests and the table of contents match lab.toml
+    Generated(Write),
+    /// Links and included code exist, and all Markdown renders
+    Links,
+    /// tests/release.sha256 matches the files
+    Release(Write),
+    /// Each stage passes without the tasks of later stages
+    Stages(Targets),
+    /// Each task makes the tests pass that the chapter says it will
+    Tasks(Targets),
+    /// Each short course step fails at first and with its obvious version, then passes
+    Short(Targets),
+    /// Each hunt fails with its bug, and passes once it's fixed
+    Hunts(Targets),
+    /// The tests catch each of the further wrong solutions
+    Further(SeededTargets),
+    /// The tests catch the mistakes in a solution they weren't written for
+    Foreign {
+        #[command(flatten)]
+        targets: SeededTargets,
+        /// Save each failure's screen and replay here
+        #[arg(long, value_name = "FOLDER")]
+        screens: Option<PathBuf>,
+    },
+    /// Each correct variant passes
+    Variants(SeededTargets),
+    /// The tests catch each mutation from cargo-mutants
+    Mutants(Targets),
+}
+
+#[derive(Args)]
+pub struct Write {
+    /// Write the generated files
+    #[arg(long)]
     pub write: bool,
-    /// Whether to also run a tenth of the wrong solutions in `further.md`.
+}
+
+#[derive(Args)]
+pub struct Targets {
+    /// A lab, and optionally some of its stages, hunts, mistakes, variants or files
+    #[arg(value_names = ["LAB", "WHICH"], num_args = 0..)]
+    pub words: Vec<String>,
+}
+
+#[derive(Args)]
+pub struct SeededTargets {
+    #[command(flatten)]
+    pub targets: Targets,
+    /// Run each random test with N seeds
+    #[arg(long, value_name = "N")]
+    pub seeds: Option<u64>,
+}
+
+// The options of `cargo lab check [LAB]`, without a subcommand.
+#[derive(Args)]
+pub struct LabOptions {
+    /// Without a lab, it checks all of them
+    pub lab: Option<String>,
+    /// Write the generated files
+    #[arg(long)]
+    pub write: bool,
+    /// Also run a tenth of the further wrong solutions
+    #[arg(long)]
     pub sample: bool,
+    /// Run each random test with N seeds
+    #[arg(long, value_name = "N")]
     pub seeds: Option<u64>,
 }
 
 impl Check {
-    pub fn parse(line: &CommandLine) -> Result<Check, Error> {
-        // Only read an option where it applies, because `CommandLine` warns about unread ones.
-        let write = || line.flag("write");
-        let seeds = || line.number("seeds");
-        let subcommand = line.word(0).filter(|word| CHECKS.contains(&word.as_str()));
-        let check = match subcommand.as_deref() {
-            Some("files") => Check::Files { write: write() },
-            Some("links") => Check::Links,
-            Some("generated") => Check::Generated { write: write() },
-            Some("release") => Check::Release { write: write() },
-            Some("stages") => Check::Stages,
-            Some("tasks") => Check::Tasks,
-            Some("short") => Check::Short,
-            Some("hunts") => Check::Hunts,
-            Some("mutants") => Check::Mutants,
-            Some("further") => Check::Further { seeds: seeds() },
-            Some("foreign") => Check::Foreign {
-                screens: line.path("screens"),
-                seeds: seeds(),
-            },
-            Some("variants") => Check::Variants { seeds: seeds() },
-            _ => Check::Labs(LabOptions {
-                lab: line.word(0),
-                write: write(),
-                sample: line.flag("sample"),
-                seeds: seeds(),
-            }),
-        };
-
-        if !check.takes_arguments() {
-            line.at_most(1)?;
-        }
-        Ok(check)
-    }
-
-    fn takes_arguments(&self) -> bool {
-        !matches!(
+    /// Returns true if the check also runs in a handout, the students' copy of the workbook, which
+    /// doesn't have the reference solutions or their bugs.
+    pub fn works_in_handout(&self) -> bool {
+        matches!(
             self,
-            Check::Labs(_)
-                | Check::Files { .. }
-                | Check::Links
-                | Check::Generated { .. }
-                | Check::Release { .. }
+            Check::Links | Check::Generated(_) | Check::Release(_) | Check::Foreign { .. }
         )
     }
+}
 
-    /// Returns true if the check is rejected in a handout, the students' copy of the workbook,
-    /// because it needs the reference solutions and their bugs.
-    pub fn needs_reference(&self) -> bool {
-        !matches!(
-            self,
-            Check::Links | Check::Generated { .. } | Check::Release { .. } | Check::Foreign { .. }
-        )
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_lab_can_have_the_name_of_a_check() {
+        let command = Check::augment_subcommands(clap::Command::new("check"));
+        let mut names: Vec<&str> = command
+            .get_subcommands()
+            .map(clap::Command::get_name)
+            .collect();
+        names.sort_unstable();
+        assert_eq!(names, lab_core::names::CHECKS);
     }
 }

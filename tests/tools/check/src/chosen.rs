@@ -1,7 +1,7 @@
 //! Narrows a check down to one lab, or to some of that lab's items, such as its stages, variants or
 //! wrong solutions.
 
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::names;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;

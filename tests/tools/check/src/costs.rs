@@ -7,7 +7,7 @@
 
 use crate::output::report;
 use crate::program::{NEVER_CANCEL, TestProgram};
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::run::testing::{self, Filter, Settings};
 use lab_core::workbook::checksums::files_below;
 use lab_core::workbook::design_costs::{DesignCosts, FILE, Figures, REFERENCE};

@@ -5,13 +5,13 @@
 
 use crate::output::report;
 use crate::text::read_text;
-use lab::error::Error;
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
 use lab_core::text::diff::unified;
 use lab_core::text::patch::Patch;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::bugs::{self, Change};
 use lab_core::workbook::manifest::Lab;
+use lab_source::skeleton::{self, Sources};
 use std::fs;
 use std::path::Path;
 
@@ -69,7 +69,7 @@ fn render_diff(lab: &Lab, patch: &Patch, reference: &Sources, changed: &Sources)
 /// Replaces the contents of the page's only `diff` code block.
 fn replace_diff(page: &Path, diff: &str) -> Result<(), Error> {
     let text = read_text(page)?;
-    let edits = lab::fences::diffs(&text).map(|block| (block.code, diff));
+    let edits = lab_base::fences::diffs(&text).map(|block| (block.code, diff));
     fs::write(page, lab_pages::markdown::apply_edits(&text, edits))
         .map_err(Error::file("write", page))
 }

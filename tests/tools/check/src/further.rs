@@ -10,14 +10,14 @@ use crate::output::{Outcome, report};
 use crate::program::{Builds, TestProgram};
 use crate::text::read_text;
 use crate::wrong::{self, WrongSolution};
-use lab::error::Error;
-use lab::skeleton::Sources;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::build::scratch::Scratch;
-use lab_core::report::grade;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::checksums::hash_of;
+use lab_core::workbook::git;
 use lab_core::workbook::manifest::{Kind, Lab};
+use lab_source::skeleton::Sources;
 use std::collections::BTreeSet;
 
 /// Runs `cargo lab check further`. If `seeds` is set, the randomized (swarm) tests also run with
@@ -46,7 +46,7 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Re
 /// the choice.
 pub fn sample(workbook: &Workbook, lab: &Lab) -> Result<Vec<WrongSolution>, Error> {
     let mut solutions = read(workbook, lab)?;
-    if let Some(commit) = grade::commit(workbook) {
+    if let Some(commit) = git::head(&workbook.root) {
         let chosen = pick_tenth(&commit, solutions.iter().map(|wrong| &*wrong.id));
         solutions.retain(|wrong| chosen.contains(&wrong.id));
     }

@@ -2,7 +2,7 @@
 //! the manifests, the lists of stages, the READMEs and the book's table of contents.
 
 use crate::output::report;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::{self, contents, lock_file};
 use lab_core::workbook::manifest::Lab;

@@ -4,8 +4,7 @@
 use crate::chosen::Chosen;
 use crate::output::{Outcome, report, summarize};
 use crate::program::NEVER_CANCEL;
-use lab::error::Error;
-use lab::skeleton;
+use lab_base::error::Error;
 use lab_core::build::cargo::Built;
 use lab_core::hunt::{self, Hunt, sources};
 use lab_core::names;
@@ -14,6 +13,7 @@ use lab_core::run::regressions::best_failure;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{StageResult, Verdict};
 use lab_core::workbook::{Workbook, durable};
+use lab_source::skeleton;
 use std::{fs, mem};
 
 /// Every hunt is checked under this name. That leaves the author's own hunts alone, and lets the

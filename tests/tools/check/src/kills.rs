@@ -9,8 +9,8 @@
 use crate::output::Outcome;
 use crate::program::{BuildResult, TestProgram};
 use crate::traces::Traces;
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::run::testing::{Filter, Settings};
 use lab_core::workbook::bugs::Bug;
 use lab_core::workbook::manifest::{Kind, Stage};

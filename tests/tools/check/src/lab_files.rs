@@ -3,12 +3,12 @@
 use crate::output::report;
 use crate::text::{read_chapter, task_in_heading};
 use crate::{diffs, foreign, generated, hunts, layout, routes, tasks};
-use lab::error::Error;
-use lab::markers;
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
 use lab_core::source::{backup, learner_sources};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{self, Lab};
+use lab_source::markers;
+use lab_source::skeleton::{self, Sources};
 use std::collections::BTreeSet;
 use std::fs;
 

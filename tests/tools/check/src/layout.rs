@@ -5,10 +5,10 @@
 //! out of it, and rustfmt may lay out the rest differently.
 
 use crate::output::report;
-use lab::error::Error;
-use lab::{markers, skeleton};
+use lab_base::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
+use lab_source::{markers, skeleton};
 use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Stdio};

@@ -12,6 +12,9 @@
 //! that doesn't need a compiler. Most other subcommands have a module of the same name. The ones
 //! that test modified copies of a reference build them with `program`.
 
+// Only the runner's own programs use this library.
+#![allow(missing_docs)]
+
 mod anchors;
 mod args;
 mod chosen;
@@ -42,26 +45,30 @@ mod variants;
 mod whole_lab;
 mod wrong;
 
+pub use args::CommandLine;
 pub use text::read_chapter;
 
-use args::{Check, LabOptions};
+use args::{Check, LabOptions, Targets};
 use chosen::Chosen;
-use lab::command_line::CommandLine;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::names::{self, Named};
 use lab_core::workbook::Workbook;
 use output::report;
+use std::ffi::OsString;
 use std::time::Instant;
 
 /// Runs `cargo lab check` or `cargo lab release`, and returns its exit code.
-pub fn run(line: &CommandLine) -> Result<u8, Error> {
+pub fn run(arguments: &[OsString]) -> Result<u8, Error> {
+    let line = lab_core::program::parse(arguments);
     let workbook = &Workbook::open()?;
-    if line.command.name == "release" {
-        return release::make::run(workbook, line).map(lab::error::code);
-    }
-
-    let check = line.read(Check::parse)?;
-    if check.needs_reference() && lab::root::is_handed_out(&workbook.root) {
+    let (check, labs) = match line {
+        CommandLine::Check { check, labs } => (check, labs),
+        CommandLine::Release { version } => {
+            return release::make::run(workbook, &version).map(lab_base::error::code);
+        }
+    };
+    let needs_reference = !check.as_ref().is_some_and(Check::works_in_handout);
+    if needs_reference && lab_base::root::is_handed_out(&workbook.root) {
         return Err(Error::Usage(
             "this check needs a lab's reference solution and its bugs, and a handout has neither. \
              To test your code, run `cargo lab test`"
@@ -69,27 +76,38 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         ));
     }
 
-    let targets = line.words.get(1..).unwrap_or_default();
-    let chosen = || Chosen::new(workbook, targets);
-    let chosen_stages = || Chosen::with_stages(workbook, targets);
     let ok = match check {
-        Check::Labs(options) => check_labs(workbook, &options),
-        Check::Files { write } => check_files(workbook, write),
-        Check::Links => links::check(workbook),
-        Check::Generated { write } => generated::check_all(workbook, write),
-        Check::Release { write } => release::check(workbook, write),
-        Check::Stages => stages::check(workbook, &chosen_stages()?),
-        Check::Tasks => tasks::check(workbook, &chosen_stages()?),
-        Check::Short => short::check(workbook, &chosen()?),
-        Check::Hunts => hunts::check(workbook, &chosen()?),
-        Check::Mutants => mutants::check(workbook, &chosen()?),
-        Check::Further { seeds } => further::check(workbook, &chosen()?, seeds),
-        Check::Foreign { seeds, screens } => {
-            foreign::check(workbook, &chosen()?, seeds, screens.as_deref())
-        }
-        Check::Variants { seeds } => variants::check(workbook, &chosen()?, seeds),
+        None => check_labs(workbook, &labs),
+        Some(check) => run_check(workbook, check),
     }?;
-    Ok(lab::error::code(ok))
+    Ok(lab_base::error::code(ok))
+}
+
+fn run_check(workbook: &Workbook, check: Check) -> Result<bool, Error> {
+    let chosen = |targets: &Targets| Chosen::new(workbook, &targets.words);
+    let chosen_stages = |targets: &Targets| Chosen::with_stages(workbook, &targets.words);
+    match check {
+        Check::Files(args) => check_files(workbook, args.write),
+        Check::Links => links::check(workbook),
+        Check::Generated(args) => generated::check_all(workbook, args.write),
+        Check::Release(args) => release::check(workbook, args.write),
+        Check::Stages(targets) => stages::check(workbook, &chosen_stages(&targets)?),
+        Check::Tasks(targets) => tasks::check(workbook, &chosen_stages(&targets)?),
+        Check::Short(targets) => short::check(workbook, &chosen(&targets)?),
+        Check::Hunts(targets) => hunts::check(workbook, &chosen(&targets)?),
+        Check::Mutants(targets) => mutants::check(workbook, &chosen(&targets)?),
+        Check::Further(args) => further::check(workbook, &chosen(&args.targets)?, args.seeds),
+        Check::Foreign {
+            targets: args,
+            screens,
+        } => foreign::check(
+            workbook,
+            &chosen(&args.targets)?,
+            args.seeds,
+            screens.as_deref(),
+        ),
+        Check::Variants(args) => variants::check(workbook, &chosen(&args.targets)?, args.seeds),
+    }
 }
 
 /// Checks the lab that `options` names, or else every lab and the files that they share.

@@ -4,8 +4,8 @@
 use crate::output::report;
 use crate::text::read_text;
 use crate::{anchors, raw_markdown};
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::workbook::manifest::line_of;
 use lab_core::workbook::{Workbook, trace_of};
 use lab_pages::markdown::{self, includes};

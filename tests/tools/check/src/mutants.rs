@@ -13,13 +13,13 @@ use crate::kills;
 use crate::output::report;
 use crate::program::Builds;
 use crate::text::read_text;
-use lab::error::Error;
-use lab::skeleton;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::build::cargo;
 use lab_core::build::scratch::Scratch;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
+use lab_source::skeleton;
 use serde::Deserialize;
 use std::path::Path;
 

@@ -5,7 +5,7 @@
 //! FAILED  further    lock: not caught: D17
 //! ```
 
-use lab::style::{self, Color};
+use lab_base::style::{self, Color};
 use lab_core::workbook::verdict::TestResult;
 
 /// Prints the result of `check`. Returns `ok`, so that callers can write `ok &= report(…)`.

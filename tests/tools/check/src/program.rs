@@ -4,9 +4,8 @@
 //! function bodies can share one run of the compiler. It then asks for each copy's [`TestProgram`]
 //! by index.
 
-use lab::error::Error;
-use lab::skeleton::Sources;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::build::cargo::{Built, Package};
 use lab_core::build::schemata::Copies;
 use lab_core::build::scratch::Scratch;
@@ -14,6 +13,7 @@ use lab_core::run::testing::{self, Settings, Side};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
+use lab_source::skeleton::Sources;
 use std::sync::atomic::AtomicBool;
 
 /// The cancellation flag for every build and test run. Nothing sets it.

@@ -10,7 +10,7 @@
 
 use crate::output::report;
 use crate::text::read_text;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::line_of;
 use lab_pages::markdown::{self, Event, Tag};

@@ -5,8 +5,8 @@
 pub mod make;
 
 use crate::output::report;
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::workbook::checksums::RELEASES;
 use lab_core::workbook::checksums::skeletons;
 use lab_core::workbook::checksums::version::Version;

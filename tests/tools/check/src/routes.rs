@@ -2,11 +2,11 @@
 
 use crate::output::report;
 use crate::text::{read_chapter, task_in_heading};
-use lab::error::Error;
-use lab::route::Route;
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
+use lab_source::route::Route;
+use lab_source::skeleton::{self, Sources};
 use std::path::Path;
 
 /// Returns the route's starter code and our solution, or nothing if the lab only has one route.
@@ -28,7 +28,7 @@ pub fn check_manifest(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let reference = workbook.reference(lab)?;
 
     let mut problems = Vec::new();
-    if Route::in_library(&reference[Path::new(lab::modules::LIBRARY)]) != Route::Whole {
+    if Route::in_library(&reference[Path::new(lab_source::modules::LIBRARY)]) != Route::Whole {
         problems.push("the reference's lib.rs has no block for the route".to_string());
     }
     for stage in &lab.stages {

@@ -6,8 +6,8 @@
 
 use crate::output::report;
 use crate::program::NEVER_CANCEL;
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::build::cargo;
 use lab_core::limits::Limits;
 use lab_core::run::evidence::TestProcess;

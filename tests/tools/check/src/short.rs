@@ -14,7 +14,7 @@ use crate::chosen::Chosen;
 use crate::output::{Outcome, report, summarize};
 use crate::program::{Builds, not_passed};
 use crate::text::read_text;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::build::scratch::Scratch;
 use lab_core::exec::temporary::PrivateDir;
 use lab_core::report::screen;

@@ -4,7 +4,7 @@
 use crate::chosen::Chosen;
 use crate::output::{Outcome, report, summarize};
 use crate::program::{Builds, TestProgram, not_passed};
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::build::scratch::Scratch;
 use lab_core::run::testing::Settings;
 use lab_core::source::later_stages;

@@ -12,7 +12,7 @@ use crate::chosen::Chosen;
 use crate::output::{report, summarize};
 use crate::program::{Builds, TestProgram, not_passed};
 use crate::text::read_chapter;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::build::scratch::Scratch;
 use lab_core::run::testing::{Filter, Settings};
 use lab_core::workbook::Workbook;

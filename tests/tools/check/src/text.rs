@@ -1,6 +1,6 @@
 //! Helpers for the checks that read chapters and other text files.
 
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{Workbook, standing};
 use std::fs;

@@ -7,7 +7,7 @@
 
 use crate::output::report;
 use crate::program::TestProgram;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::exec::temporary::PrivateDir;
 use lab_core::run::testing::{Filter, Settings};
 use lab_core::workbook::Workbook;

@@ -8,12 +8,12 @@ use crate::output::{report, summarize};
 use crate::program::{BuildResult, Builds, not_passed};
 use crate::traces::Traces;
 use crate::{further, kills, lab_files, routes, scopes, variants};
-use lab::error::Error;
-use lab::skeleton;
+use lab_base::error::Error;
 use lab_core::build::scratch::Scratch;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab_core::workbook::{Workbook, bugs};
+use lab_source::skeleton;
 
 // Indexes into the lab's `Builds`. The bugs are followed by the variants, the further wrong
 // solutions, and the whole route's copies.

@@ -1,4 +1,4 @@
-//! Parses and applies the diffs in `further.md` and similar files. Each section describes a wrong
+//! Parses `further.md` and similar files. Each section describes a wrong
 //! solution as a few changes to a correct one:
 //!
 //! ````text
@@ -14,13 +14,11 @@
 //! file. The lines without a `+` must appear there consecutively, and exactly once. Comments and
 //! whitespace are ignored. An empty line separates two changes under the same `@@` line.
 
-use lab::error::Error;
-use lab::portable::slashed;
-use lab::skeleton::Sources;
-use lab_core::text::edit::{Edit, Mark, Tokens};
-use lab_core::text::function_path;
+use lab_base::error::Error;
+use lab_core::text::patch::{ParseError, Patch};
 use lab_core::workbook::manifest::Lab;
-use std::path::{Path, PathBuf};
+use lab_source::skeleton::Sources;
+use std::path::Path;
 
 /// One section of the file. In `tasks.md`, it undoes a task instead of adding a mistake.
 pub struct WrongSolution {
@@ -29,17 +27,8 @@ pub struct WrongSolution {
     pub title: String,
     /// The line of the heading, counted from 1.
     pub line: usize,
-    changes: Vec<Change>,
+    patch: Patch,
 }
-
-struct Change {
-    file: PathBuf,
-    function: Option<String>,
-    edit: Edit,
-}
-
-/// A line number, counted from 1, and a message.
-type ParseError = (usize, String);
 
 /// Parses `text`, the contents of `file`, and checks that `lab` has every stage that it names.
 pub fn parse_for_lab(text: &str, file: &Path, lab: &Lab) -> Result<Vec<WrongSolution>, Error> {
@@ -67,8 +56,8 @@ pub fn parse_file(text: &str, file: &Path) -> Result<Vec<WrongSolution>, Error> 
 
 fn parse(text: &str) -> Result<Vec<WrongSolution>, ParseError> {
     let mut solutions: Vec<WrongSolution> = Vec::new();
-    let mut diffs = lab::fences::diffs(text);
-    for ((range, line), line_number) in lab::fences::lines(text).zip(1..) {
+    let mut diffs = lab_base::fences::diffs(text);
+    for ((range, line), line_number) in lab_base::fences::lines(text).zip(1..) {
         let Some(heading) = line.trim_end().strip_prefix("## ") else {
             continue;
         };
@@ -86,18 +75,15 @@ fn parse(text: &str) -> Result<Vec<WrongSolution>, ParseError> {
             ));
         };
         // The diff's lines start after the heading and the opening fence.
-        let block = text[diff.code].lines().zip(line_number + 2..);
-        let changes = parse_changes(block).map_err(|(line, err)| (line, format!("{id}: {err}")))?;
-        if changes.is_empty() {
-            return Err((line_number, format!("{id} changes nothing")));
-        }
+        let patch = Patch::parse(&text[diff.code], "solutions")
+            .map_err(|(line, err)| (line_number + 1 + line, format!("{id}: {err}")))?;
 
         solutions.push(WrongSolution {
             id: id.to_string(),
             stage,
             title: title.to_string(),
             line: line_number,
-            changes,
+            patch,
         });
     }
     Ok(solutions)
@@ -110,107 +96,19 @@ fn parse_heading(heading: &str) -> Option<(&str, u32, &str)> {
     Some((id, stage.parse().ok()?, title))
 }
 
-/// Parses the lines of a diff block, each of which comes with its line number.
-fn parse_changes<'t>(
-    block: impl Iterator<Item = (&'t str, usize)>,
-) -> Result<Vec<Change>, ParseError> {
-    let lines: Vec<(&str, usize)> = block.collect();
-    let mut changes = Vec::new();
-    let mut location = None;
-    // A hunk ends after an empty line, or before an `@@` line.
-    let hunks = lines.chunk_by(|(line, _), (next, _)| !line.is_empty() && !next.starts_with("@@ "));
-    for hunk in hunks {
-        let mut hunk = hunk.iter().filter(|(line, _)| !line.is_empty()).peekable();
-        if let Some((header, _)) = hunk.next_if(|(line, _)| line.starts_with("@@ ")) {
-            location = parse_location(header);
-        }
-        let Some(&&(_, start)) = hunk.peek() else {
-            continue;
-        };
-        let Some((file, function)) = &location else {
-            return Err((
-                start,
-                "expected `@@ FILE FUNCTION` above the changed lines".into(),
-            ));
-        };
-
-        let marked_lines = hunk
-            .map(|(line, number)| Mark::split(line).ok_or(*number))
-            .collect::<Result<Vec<_>, _>>()
-            .map_err(|number| (number, "each line must start with a space, - or +".into()))?;
-        let edit = Edit::new(marked_lines);
-        if edit.matches_anywhere() {
-            return Err((
-                start,
-                "added lines need an existing line next to them".into(),
-            ));
-        }
-        changes.push(Change {
-            file: file.clone(),
-            function: function.map(String::from),
-            edit,
-        });
-    }
-    Ok(changes)
-}
-
-/// Parses `@@ FILE [FUNCTION]` into the file's path in the lab, and the function.
-fn parse_location(header: &str) -> Option<(PathBuf, Option<&str>)> {
-    let mut words = header.split_whitespace().skip(1);
-    let file = Path::new("src").join(words.next()?);
-    Some((file, words.next()))
-}
-
 impl WrongSolution {
     /// Returns a copy of `reference` with the changes applied, or the reason that one of them
     /// doesn't apply.
     pub fn apply(&self, reference: &Sources) -> Result<Sources, String> {
         let mut sources = reference.clone();
-        for change in &self.changes {
-            let Some(text) = sources.get_mut(&change.file) else {
-                return Err(format!("there is no {}", slashed(&change.file)));
-            };
-            *text = change.apply(text)?;
-        }
-        Ok(sources)
-    }
-}
-
-impl Change {
-    fn apply(&self, text: &str) -> Result<String, String> {
-        let file = slashed(&self.file);
-        let (location, scopes) = match &self.function {
-            None => (file.to_string(), std::iter::once(0..text.len()).collect()),
-            Some(path) => (
-                format!("`{path}` in {file}"),
-                function_path::named(text, path),
-            ),
-        };
-        if scopes.is_empty() {
-            return Err(format!("there is no {location}"));
-        }
-
-        let tokens = Tokens::new(text);
-        let matches = scopes
-            .iter()
-            .flat_map(|scope| self.edit.find_matches(&tokens, scope));
-        match matches.collect::<Vec<usize>>()[..] {
-            [only] => Ok(self.edit.apply(&tokens, only)),
-            [] => Err(match self.edit.missing_line(&tokens, &scopes) {
-                Some(line) => format!("{location} has no `{line}`"),
-                None => format!("{location} has these lines, but not consecutively"),
-            }),
-            ref several => Err(format!(
-                "{location} has these lines {} times: add a neighboring line as context",
-                several.len()
-            )),
-        }
+        self.patch.apply(&mut sources).map(|()| sources)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::path::PathBuf;
 
     const SOURCE: &str = "\
 /// Counts.
@@ -268,15 +166,15 @@ fn other() -> u8 {
             ),
             (
                 "@@ a.rs other\n- let first = 1;\n- first + 1",
-                "`other` in src/a.rs has no `first + 1`",
+                "`other` in src/a.rs has no line `first + 1`",
             ),
             (
                 "@@ a.rs\n- let first = 1;",
-                "src/a.rs has these lines 2 times: add a neighboring line as context",
+                "in src/a.rs, `let first = 1;…` fits 2 places: add a neighboring line as context",
             ),
             (
                 "@@ a.rs other\n- first\n- let first = 1;",
-                "`other` in src/a.rs has these lines, but not consecutively",
+                "`other` in src/a.rs has the lines of `first…`, but not consecutively",
             ),
             (
                 "- first",
@@ -284,13 +182,13 @@ fn other() -> u8 {
             ),
             (
                 "@@ a.rs other\n\n+ 2",
-                "7: T1: added lines need an existing line next to them",
+                "7: T1: added lines need an existing line of code next to them",
             ),
             (
                 "@@ a.rs other\nfirst",
-                "6: T1: each line must start with a space, - or +",
+                "6: T1: each line of a hunk must start with a space, - or +",
             ),
-            ("@@ a.rs other", "3: T1 changes nothing"),
+            ("@@ a.rs other", "5: T1: the diff changes nothing"),
         ];
         for (block, expected) in errors {
             assert_eq!(apply(block).unwrap_err(), expected);

@@ -29,7 +29,7 @@ pub fn width() -> usize {
 /// truncated line loses its colors.
 pub fn truncate(line: &str, width: usize) -> String {
     let line = line.replace('\t', "    ");
-    let plain = lab::style::without_colors(&line);
+    let plain = lab_base::style::without_colors(&line);
     if plain.chars().count() <= width {
         return line;
     }

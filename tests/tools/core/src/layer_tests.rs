@@ -1,7 +1,7 @@
 //! Checks the code against the table of layers in the crate's documentation.
 
-use lab::rust_text::words;
-use lab::skeleton;
+use lab_source::rust_text::words;
+use lab_source::skeleton;
 use std::path::Path;
 
 /// Returns the top-level modules that `source` names after `crate::`, or after enough `super::`s to

@@ -20,7 +20,7 @@
 //! | module | purpose |
 //! |---|---|
 //! | [`program`] | the shared `main` function |
-//! | [`report`] | grades labs and formats the results |
+//! | [`report`] | checks a learner's own tests, and formats results |
 //! | [`run`] | runs tests and decides their verdicts |
 //! | [`build`] | runs cargo and interprets the compiler's errors |
 //! | [`exec`] | starts and supervises processes |

@@ -6,13 +6,13 @@
 //! commands such as `reset` change files.
 
 use crate::hunt;
+use crate::text::spelling::{normalized, suggestion};
 use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::stage_set::StageSet;
 use crate::workbook::{LAB_PARENT_DIRS, Workbook, standing};
-use lab::command_line::resolved;
-use lab::error::Error;
-use lab::notes;
-use lab::spelling::{normalized, suggestion};
+use lab_base::error::Error;
+use lab_base::notes;
+use lab_base::portable::resolved;
 use std::path::Path;
 
 /// What a word refers to: a lab, or one of its stages.
@@ -105,6 +105,50 @@ pub fn find_for_learner<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<
     let stage = Some(stage(lab, word)?);
     Ok(Named { lab, stage })
 }
+
+/// Like [`find_for_learner`], but a `second` word can name the stage. If `first` names one too, as
+/// in `vouchers 3.1`, they have to agree.
+pub fn find_with_stage<'w>(
+    workbook: &'w Workbook,
+    first: &str,
+    second: Option<&str>,
+) -> Result<Named<'w>, Error> {
+    let named = find_for_learner(workbook, first)?;
+    let Some(second) = second else {
+        return Ok(named);
+    };
+
+    let chosen = stage(named.lab, second)?;
+    if named
+        .stage
+        .is_some_and(|other| other.number() != chosen.number())
+    {
+        return Err(Error::Usage(format!(
+            "`{first}` and `{second}` are different stages: name only one"
+        )));
+    }
+    Ok(Named {
+        lab: named.lab,
+        stage: Some(chosen),
+    })
+}
+
+/// The subcommands of `cargo lab check`. Any other word there names a lab, so a lab can't have one
+/// of these names.
+pub const CHECKS: [&str; 12] = [
+    "files",
+    "foreign",
+    "further",
+    "generated",
+    "hunts",
+    "links",
+    "mutants",
+    "release",
+    "short",
+    "stages",
+    "tasks",
+    "variants",
+];
 
 /// Like [`find_stage`], but fails with a message that lists the lab's stages.
 pub fn stage<'l>(lab: &'l Lab, word: &str) -> Result<&'l Stage, Error> {

@@ -15,7 +15,7 @@ pub use crate::workbook::manifest::{Borrowed, LEAVE, Step, own_tasks};
 use crate::source::learner_sources;
 use crate::workbook::Workbook;
 use crate::workbook::manifest::{self, Lab};
-use lab::error::Error;
+use lab_base::error::Error;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::path::Path;

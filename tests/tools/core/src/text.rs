@@ -6,3 +6,4 @@ pub mod function_path;
 pub mod patch;
 pub(crate) mod paths;
 pub(crate) mod remarks;
+pub mod spelling;

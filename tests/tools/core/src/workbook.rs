@@ -27,10 +27,10 @@ pub mod verdict;
 
 use hint_rules::HintRules;
 use hunt_layout::Hunt;
-use lab::error::Error;
-use lab::root;
-use lab::route::Route;
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
+use lab_base::root;
+use lab_source::route::Route;
+use lab_source::skeleton::{self, Sources};
 use manifest::{Catalogue, Lab, Stage, Step};
 use stage_set::StageSet;
 use std::path::{Path, PathBuf};
@@ -185,7 +185,7 @@ impl Workbook {
 
     /// Formats `path` for a message: relative to the root, with forward slashes.
     pub fn display_path(&self, path: &Path) -> String {
-        lab::portable::slashed(path.strip_prefix(&self.root).unwrap_or(path))
+        lab_base::portable::slashed(path.strip_prefix(&self.root).unwrap_or(path))
     }
 
     /// Fails with advice if the lab's `lib.rs` is missing. Cargo's own error doesn't say how to

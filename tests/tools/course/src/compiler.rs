@@ -9,13 +9,12 @@
 
 use crate::options::Grade;
 use crate::results::{Course, siblings};
-use lab::archive::PIN;
-use lab::error::Error;
-use lab::{notes, style};
-use lab_core::report::grade;
+use lab_base::error::Error;
+use lab_base::{notes, style};
 use lab_core::workbook::checksums::version::Version;
 use lab_core::workbook::durable;
 use lab_core::workbook::pin::{self, MINIMUM_RUST, Pin};
+use lab_source::contents::PIN;
 use std::env;
 use std::path::Path;
 
@@ -51,7 +50,7 @@ pub fn ensure_pin(root: &Path) -> Result<Pin, Error> {
         return Ok(pin);
     }
 
-    let running = grade::toolchain();
+    let running = lab_grade::toolchain();
     let Choice { version, reason } = earlier_version(root, None)
         .or_else(|| {
             Some(Choice {
@@ -78,7 +77,7 @@ pub fn ensure_pin(root: &Path) -> Result<Pin, Error> {
 /// another patch release, a dry run or `--in-handout`. `earlier` has the results that this run adds
 /// to.
 pub fn check(root: &Path, earlier: Option<&Course>, options: &Grade) -> Result<(), Error> {
-    let running = grade::toolchain();
+    let running = lab_grade::toolchain();
     let pin = Pin::read(root)?;
 
     let (wanted, reason, fix) = if let Some(pin) = &pin {

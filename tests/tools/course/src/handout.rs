@@ -22,20 +22,20 @@ use crate::compiler;
 use crate::options::Handout as Options;
 use crate::text::print_escaped;
 use files::Files;
-use lab::archive;
-use lab::command_line::resolved;
-use lab::error::Error;
-use lab::route::{Route, WHOLE_PAGE_PREFIX};
-use lab::skeleton;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::portable::resolved;
+use lab_base::style;
 use lab_core::hunt;
 use lab_core::workbook::assignments::Assignments;
-use lab_core::workbook::generated::{self, contents};
+use lab_core::workbook::generated;
 use lab_core::workbook::manifest::{Lab, WHOLE_INTRODUCTION};
 use lab_core::workbook::pin::Pin;
 use lab_core::workbook::tables::read_table;
 use lab_core::workbook::{LAB_PARENT_DIRS, Workbook, checksums};
 use lab_pages::{markdown, marks};
+use lab_source::contents;
+use lab_source::route::{Route, WHOLE_PAGE_PREFIX};
+use lab_source::skeleton;
 use packages::Packages;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -355,9 +355,9 @@ impl Handout<'_> {
         Ok(())
     }
 
-    /// Converts a pin that has the legacy name, because updates only deliver [`archive::PIN`].
+    /// Converts a pin that has the legacy name, because updates only deliver [`contents::PIN`].
     fn write_pin(&self) -> Result<(), Error> {
-        if self.pin.file == archive::PIN {
+        if self.pin.file == contents::PIN {
             return Ok(());
         }
         let mut text = read_text(&self.workbook.root.join(self.pin.file))?;
@@ -366,7 +366,7 @@ impl Handout<'_> {
         {
             text = format!("[toolchain]\nchannel = \"{channel}\"\n");
         }
-        write_text(&self.dest.join(archive::PIN), &text)
+        write_text(&self.dest.join(contents::PIN), &text)
     }
 
     /// Records the course's rules for hints, and the assigned stages.
@@ -400,15 +400,15 @@ impl Handout<'_> {
         let text = read_text(&path)?;
         let lines: Vec<&str> = text.lines().filter(has_valid_links).collect();
         let text = lines.join("\n") + "\n";
-        write_text(&path, &contents::without_empty_warm_up(&text))
+        write_text(&path, &generated::contents::without_empty_warm_up(&text))
     }
 }
 
 /// Copies a file, converting it to Unix line endings. Scripts need them, and so does the code that
 /// rewrites the handout's manifests and pages.
 fn copy(from: &Path, to: &Path) -> Result<(), Error> {
-    let mut file = archive::read_file(from).map_err(Error::file("copy", from))?;
-    file.bytes = archive::with_unix_line_ends(&file.bytes).into_owned();
+    let mut file = contents::read_file(from).map_err(Error::file("copy", from))?;
+    file.bytes = contents::with_unix_line_ends(&file.bytes).into_owned();
     file.put(to).map_err(Error::file("write", to))
 }
 
@@ -437,7 +437,7 @@ fn write_text(path: &Path, text: &str) -> Result<(), Error> {
 /// The lines above keep their numbers, because other pages include them by number.
 fn without_diff(page: &str) -> String {
     let page = hunt::without_block(page);
-    let Some(diff) = lab::fences::diffs(&page).next() else {
+    let Some(diff) = lab_base::fences::diffs(&page).next() else {
         return page;
     };
     let removed = markdown::collapsed_sections(&page)

@@ -12,7 +12,7 @@
 //! | `new_lab` | `course new-lab`: starts an instructor's own lab from `template/` |
 //! | `compiler` | `course rust`: keeps the course on one version of Rust |
 //! | `results` | the results directory, the exports, and `course merge` |
-//! | `options` | the command line and its help |
+//! | `args`, `options` | the command line and its help, and what its names stand for |
 //! | `syllabus` | the course file, which lists the assignments |
 //! | `roster` | the class list, and matching uploads to it |
 //! | `submissions` | who submitted what, and which copy counts |
@@ -47,6 +47,10 @@
 //! tested through the command line, on a toy workbook, in `tests/proofs/commands/tests/course*.rs`.
 //! The scripts `course.sh` and `new-lab.sh` in `tests/proofs/scripts` use the real workbook.
 
+// Only the runner's own programs use this library.
+#![allow(missing_docs)]
+
+mod args;
 mod compiler;
 mod grading;
 mod handout;
@@ -58,43 +62,40 @@ mod submissions;
 mod syllabus;
 mod text;
 
-use lab::command_line::CommandLine;
-use lab::error::Error;
-use lab::style;
-use lab_core::report::grade;
+pub use args::CommandLine;
+
+use args::Command;
+use lab_base::error::{Error, GOOD, code};
 use lab_core::workbook::Workbook;
-use options::Command;
+use std::ffi::OsString;
 
 /// Runs a command line, and returns its exit code.
-pub fn run(line: &CommandLine) -> Result<u8, Error> {
-    // The grader starts this program again for each student, as `cargo lab grade`.
-    if line.command.name == "grade" {
-        let workbook = Workbook::open()?.on_learners_routes();
-        return grade::command(&workbook, line).map(lab::error::code);
-    }
-
-    let succeeded = match Command::parse(&line.rest)? {
-        Command::Help(text) => {
-            style::put(text);
-            true
-        }
-        Command::Grade(options) => grading::command(&Workbook::open()?, *options)?,
-        Command::Merge(options) => results::merge::command(options)?,
-        Command::Sandbox(arguments) => {
-            return grading::isolation::command(&Workbook::open()?, &arguments);
-        }
-        Command::NewLab(name) => {
-            new_lab::command(&Workbook::open()?, &name)?;
-            true
-        }
-        Command::Rust(version) => {
-            compiler::command(&Workbook::open()?.root, &version)?;
-            true
-        }
-        Command::Handout(options) => {
-            handout::command(&Workbook::open()?, &options)?;
-            true
-        }
+pub fn run(arguments: &[OsString]) -> Result<u8, Error> {
+    let command = match lab_core::program::parse(arguments) {
+        CommandLine::Course(command) => command,
+        CommandLine::Grade(args) => return lab_grade::command(&args),
     };
-    Ok(lab::error::code(succeeded))
+
+    match command {
+        Command::Handout(args) => {
+            let workbook = &Workbook::open()?;
+            handout::command(workbook, &options::Handout::new(workbook, *args)?).map(|()| GOOD)
+        }
+        Command::Grade(args) => {
+            let workbook = &Workbook::open()?;
+            grading::command(workbook, options::Grade::new(workbook, *args)?).map(code)
+        }
+        Command::Merge(args) => results::merge::command(args.into()).map(code),
+        // Other commands compile a student's code in ways that the sandbox doesn't cover.
+        Command::Sandbox { arguments } if arguments[0] == "test" || arguments[0] == "replay" => {
+            grading::isolation::command(&Workbook::open()?, &arguments)
+        }
+        Command::Sandbox { .. } => Err(Error::Usage(
+            "`sandbox` needs `test` or `replay` as its first argument".into(),
+        )),
+        Command::NewLab { name } => new_lab::command(&Workbook::open()?, &name).map(|()| GOOD),
+        Command::Rust { version } => {
+            compiler::command(&Workbook::open()?.root, &version).map(|()| GOOD)
+        }
+    }
 }

@@ -4,11 +4,12 @@
 //! `{{library}}` filled in. The skeleton and the other generated files are then derived from them,
 //! as for any lab.
 
-use lab::commands::CHECKS;
-use lab::error::Error;
-use lab::{skeleton, style};
+use lab_base::error::Error;
+use lab_base::style;
+use lab_core::names::CHECKS;
 use lab_core::workbook::generated::{self, contents, lock_file};
 use lab_core::workbook::{Workbook, checksums};
+use lab_source::skeleton;
 use std::fs;
 use std::path::PathBuf;
 

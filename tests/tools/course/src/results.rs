@@ -27,6 +27,7 @@ mod feedback_zip;
 pub mod gradebook;
 mod groups;
 pub mod merge;
+mod migrate;
 pub mod record;
 pub mod rows;
 pub mod siblings;
@@ -42,8 +43,8 @@ use crate::submissions::inventory::Skipped;
 use crate::submissions::{Identity, Student};
 use crate::text::print_escaped;
 use conditions::Conditions;
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::workbook::durable;
 use lab_core::workbook::stage_set::StageSet;
 use record::{Record, Status};
@@ -57,8 +58,7 @@ use std::path::{Path, PathBuf};
 pub struct Course {
     pub version: u32,
     pub lab: String,
-    /// `None` if neither the command nor the workbook narrowed the stages. Submissions from an
-    /// older release may still be graded on fewer: see [`Course::counted_stages`].
+    /// `None` if neither the command nor the workbook narrowed the stages.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stages: Option<StageSet>,
     pub seed_key_id: String,
@@ -150,18 +150,12 @@ impl Course {
         current.chain(self.earlier_rosters.iter().cloned())
     }
 
-    /// Returns the rows, without their uploads. Release 0.1.0 only stored their names.
+    /// Returns the rows, without their uploads.
     pub fn rows(&self) -> Vec<Student> {
-        let row = |name: &String| {
-            let name_only = Identity {
-                name: name.clone(),
-                ..Identity::default()
-            };
-            Student {
-                name: name.clone(),
-                identity: self.identities.get(name).cloned().unwrap_or(name_only),
-                ..Student::default()
-            }
+        let row = |name: &String| Student {
+            name: name.clone(),
+            identity: self.identities.get(name).cloned().unwrap_or_default(),
+            ..Student::default()
         };
         self.students.iter().map(row).collect()
     }
@@ -326,7 +320,7 @@ impl Course {
                 path.display()
             ))
         })?;
-        course.recover_exports(results)?;
+        migrate::course(&mut course, results)?;
         Ok(course)
     }
 

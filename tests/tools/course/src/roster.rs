@@ -17,8 +17,8 @@ pub mod worksheet;
 use crate::submissions::Identity;
 use crate::text::folded;
 use index::Index;
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -391,8 +391,10 @@ mod tests {
         }
         let latin: Vec<u8> = plain.chars().map(|c| c as u8).collect();
         let wide: Vec<u8> = plain.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        for bytes in [latin, [&[0xff, 0xfe], &wide[..]].concat(), wide] {
-            assert_eq!(students(&bytes), expected);
+        assert_eq!(students(&[&[0xff, 0xfe], &wide[..]].concat()), expected);
+        for bytes in [latin, wide] {
+            let error = parse(&bytes).err().unwrap();
+            assert!(error.contains("isn't UTF-8: save it as UTF-8"), "{error}");
         }
     }
 

@@ -10,13 +10,13 @@
 //! `title`, `due`, `hunts` and `route` are optional. See [`Assignment`].
 
 use crate::roster::encoding;
-use lab::error::Error;
-use lab::route::Route;
-use lab::spelling::{normalized, suggestion};
+use lab_base::error::Error;
 use lab_core::names;
+use lab_core::text::spelling::{normalized, suggestion};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::stage_set::StageSet;
+use lab_source::route::Route;
 use serde::{Deserialize, Deserializer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -150,7 +150,8 @@ impl Syllabus {
         };
 
         let bytes = fs::read(file).map_err(Error::file("read", file))?;
-        let text = encoding::decode(&bytes).map_err(|_| invalid("it is not a text file".into()))?;
+        let text =
+            encoding::decode(&bytes).map_err(|_| invalid("it isn't a UTF-8 text file".into()))?;
         // TOML doesn't accept a no-break space as whitespace.
         let mut syllabus: Syllabus = toml::from_str(&text.replace('\u{a0}', " "))
             .map_err(|error| invalid(format!("{error}{DEFAULT_FILE} is an example")))?;
@@ -249,7 +250,7 @@ mod tests {
         let workbook =
             Workbook::at(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")).unwrap();
         // A handout has neither the plan nor all labs.
-        if lab::root::is_handed_out(&workbook.root) {
+        if lab_base::root::is_handed_out(&workbook.root) {
             return;
         }
 

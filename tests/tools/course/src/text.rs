@@ -1,6 +1,6 @@
 //! Helpers for comparing names, and for putting students' text into messages.
 
-use lab::style;
+use lab_base::style;
 use unicode_normalization::UnicodeNormalization;
 
 /// Reduces `text` to lowercase letters and digits without accents, so that `Müller, Jörg` becomes

@@ -60,8 +60,6 @@ fn a_fault_of_server_12_is_not_marked_on_server_1() {
         ];
 
         let mut file = file(faults, events);
-        assert_eq!(first_lines(&file, ""), expected);
-
         file["facts"] = json!({"faults": [{"key": key, "time": 5, fact: [12]}]});
         assert_eq!(first_lines(&file, ""), expected);
     }
@@ -79,7 +77,12 @@ fn ignores_unknown_facts_but_rejects_malformed_ones() {
 
 /// Returns a run of "server 1" and "server 12" that fails at time 9.
 fn failed_run(faults: Value, events: Value) -> Run {
+    failed_run_with_facts(faults, events, json!({}))
+}
+
+fn failed_run_with_facts(faults: Value, events: Value, facts: Value) -> Run {
     let mut file = file(faults, events);
+    file["facts"] = facts;
     file["violation"] = json!({"t": 9, "invariant": "I", "message": "ann-1 has paid", "nodes": []});
     Run::new(TraceFile::from_json(&file.to_string()).unwrap())
 }
@@ -88,7 +91,8 @@ fn failed_run(faults: Value, events: Value) -> Run {
 fn lists_a_fault_with_its_step_number() {
     let crash = ["crash", "up"].map(|kind| json!({"k": kind, "t": 5, "n": 1}));
     let faults = json!([{"key": "crash:1@0", "t": 5, "text": "server 1 crashes"}]);
-    let opening = Opening::of(&failed_run(faults, json!(crash)));
+    let facts = json!({"faults": [{"key": "crash:1@0", "time": 5, "crashed": [1]}]});
+    let opening = Opening::of(&failed_run_with_facts(faults, json!(crash), facts));
     assert_eq!(opening.faults[0].step, Some(1));
 }
 

@@ -45,19 +45,11 @@ pub(crate) fn wrap(text: &str, width: usize) -> String {
     let mut output = String::new();
     for line in text.lines() {
         let indent = hanging_indent(line).min(width / 2);
-        let mut rest = line;
-        let mut room = width;
-        while let Some((overflow, ch)) = rest.char_indices().nth(room) {
-            // Break at the last space that isn't indentation, or else in the middle of the word.
-            let end = rest[..overflow + ch.len_utf8()]
-                .rfind(' ')
-                .filter(|&space| !rest[..space].trim().is_empty())
-                .unwrap_or(overflow);
-            output += &format!("{}\n{:indent$}", rest[..end].trim_end(), "");
-            rest = rest[end..].trim_start();
-            room = width - indent;
-        }
-        output += rest;
+        let spaces = " ".repeat(indent);
+        let options = textwrap::Options::new(width)
+            .subsequent_indent(&spaces)
+            .word_splitter(textwrap::WordSplitter::NoHyphenation);
+        output += &textwrap::fill(line, options);
         output.push('\n');
     }
     output

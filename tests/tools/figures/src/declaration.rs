@@ -91,15 +91,22 @@ fn wrap_comment(marker: &str, comment: &[&str]) -> String {
     let indent = indentation(comment[0]);
     let lines = comment.iter().take_while(|line| line.trim() != "///");
 
-    let mut rows: Vec<String> = Vec::new();
-    for word in lines.flat_map(|line| line.split_whitespace().skip(1)) {
-        let word = word.replace("[`", "`").replace("`]", "`").replace("**", "");
-        match rows.last_mut() {
-            Some(row) if row.len() + word.len() < MAX_COLUMNS => *row += &format!(" {word}"),
-            _ => rows.push(format!("{indent}{marker} {word}")),
-        }
-    }
-    rows.join("\n") + "\n"
+    let words: Vec<&str> = lines
+        .flat_map(|line| line.split_whitespace().skip(1))
+        .collect();
+    let text = words
+        .join(" ")
+        .replace("[`", "`")
+        .replace("`]", "`")
+        .replace("**", "");
+
+    let margin = format!("{indent}{marker} ");
+    let options = textwrap::Options::new(MAX_COLUMNS)
+        .initial_indent(&margin)
+        .subsequent_indent(&margin)
+        .break_words(false)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+    textwrap::fill(&text, options) + "\n"
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ fn main() -> ExitCode {
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo
         .args(["run", "--quiet", "--profile", "runner", "--package", "lab"])
-        .arg("--manifest-path")
+        .args(["--no-default-features", "--manifest-path"])
         .arg(root.unwrap_or(Path::new("")).join("Cargo.toml"))
         .arg("--")
         .args(env::args_os().skip(1))

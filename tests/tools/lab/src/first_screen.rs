@@ -3,15 +3,14 @@
 //! The first build takes a while, so a new learner gets their first task in the terminal and its
 //! chapter on a [`WaitingPage`] in the meantime.
 
-use crate::browser;
-use crate::chapter::Chapter;
-use crate::command_line::CommandLine;
-use crate::commands::Program;
-use crate::error::Error;
-use crate::position::{self, Position};
 use crate::program::Build;
-use crate::style::{self, Color, paint};
-use crate::waiting_page::{OPENED, WaitingPage};
+use lab_base::browser;
+use lab_base::chapter::Chapter;
+use lab_base::error::Error;
+use lab_base::position::{self, Position};
+use lab_base::programs::{Invocation, Program};
+use lab_base::style::{self, Color, paint};
+use lab_base::waiting_page::{OPENED, WaitingPage};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -27,27 +26,34 @@ const PROGRESS_COLUMNS: usize = 60;
 
 /// Runs `build`, and returns a command that starts the built program. For `cargo lab`, `watch` and
 /// a new learner's `goto`, it first shows the learner's stage, except on the short course.
-pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<Command, Error> {
-    let has_book = line.command.name.is_empty();
+pub fn while_building(
+    build: &Build,
+    invocation: &Invocation,
+    root: &Path,
+) -> Result<Command, Error> {
+    let words = invocation.words();
+    let wants_help = invocation.has("--help") || invocation.has("-h");
+    let has_book = words.is_empty() && !wants_help;
     let page = has_book
-        .then(|| WaitingPage::start(root, line.number("port")))
+        .then(|| WaitingPage::start(root, port(invocation)))
         .flatten();
     let address = page.as_ref().map(WaitingPage::address);
 
-    if has_book || line.command.name == "watch" {
+    if has_book || (words == ["watch"] && !wants_help) {
         if position::is_on_short_course(root) {
             // The full chapter would give away the step's bug.
             show_position(root, None, None);
         } else {
             show_position(root, Position::current(root), address.as_deref());
         }
-    } else if let Some(position) = goto_target(root, line) {
+    } else if let Some(position) = goto_target(root, &words) {
         show_position(root, Some(position), None);
     }
-    let opened_address = address
-        .filter(|address| !line.flag("no-open") && style::interactive() && browser::open(address));
+    let opened_address = address.filter(|address| {
+        !invocation.has("--no-open") && style::interactive() && browser::open(address)
+    });
 
-    let mut command = Command::new(build_with_progress(build, line, page.as_ref())?);
+    let mut command = Command::new(build_with_progress(build, invocation, page.as_ref())?);
     command.envs(opened_address.map(|address| (OPENED, address)));
     Ok(command)
 }
@@ -55,12 +61,12 @@ pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<
 /// Runs `build` while showing its progress in the terminal and on `page`. Returns the executable.
 fn build_with_progress(
     build: &Build,
-    line: &CommandLine,
+    invocation: &Invocation,
     page: Option<&WaitingPage>,
 ) -> Result<PathBuf, Error> {
-    let description = match line.command.program {
+    let description = match invocation.program() {
         Program::Learn => "cargo lab and the simulator".to_string(),
-        _ => format!("the program for `{}`", line.command.name),
+        _ => "the program for this command".to_string(),
     };
     // Progress goes to standard error, because standard output may be a report.
     eprintln!("  building  {description}; it'll start right away next time");
@@ -88,12 +94,21 @@ fn is_new_learner(root: &Path) -> bool {
     !root.join(".lab/progress.json").exists()
 }
 
-/// Returns the lab's first stage if `line` is a new learner's `goto LAB`.
-fn goto_target(root: &Path, line: &CommandLine) -> Option<Position> {
-    match line.words.as_slice() {
-        [lab] if line.command.name == "goto" && is_new_learner(root) => {
-            Position::find(root, lab, 1)
-        }
+/// Returns the value of `--port`. If it isn't a number, the program will say so once it's built.
+fn port(invocation: &Invocation) -> Option<u16> {
+    let mut parts = invocation
+        .arguments
+        .iter()
+        .filter_map(|argument| argument.to_str())
+        .flat_map(|argument| argument.split('='));
+    parts.find(|part| *part == "--port")?;
+    parts.next()?.parse().ok()
+}
+
+/// Returns the lab's first stage if `words` are a new learner's `goto LAB`.
+fn goto_target(root: &Path, words: &[&str]) -> Option<Position> {
+    match words {
+        ["goto", lab] if is_new_learner(root) => Position::find(root, lab, 1),
         _ => None,
     }
 }

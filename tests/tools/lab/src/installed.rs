@@ -1,58 +1,65 @@
-//! The copy of the workbook that `build.rs` embeds in an installed `lab`.
+//! What an installed `lab` does differently, because it has a workbook built in and can run
+//! anywhere.
 
-use crate::archive::{self, Files};
-use crate::error::Error;
-use crate::file_list::LIST;
-use std::fs;
-use std::hash::{DefaultHasher, Hash, Hasher};
+use crate::program::Build;
+use crate::{command_for, hand_over};
+use lab_base::error::Error;
+use lab_base::programs::{Invocation, Program, RELEASE_VAR};
+use lab_base::{build_folder, notes, root};
+use lab_new::embedded::Release;
 use std::path::Path;
+use std::process::Command;
 
-/// A whole workbook as a tar archive.
-#[derive(Clone, Copy)]
-pub struct EmbeddedRelease(pub &'static [u8]);
-
-impl EmbeddedRelease {
-    pub fn files(self) -> Result<Files, Error> {
-        archive::read(self.0, |_| true).ok_or_else(|| {
-            Error::Environment(
-                "the workbook bundled with this program is damaged: reinstall the program".into(),
-            )
-        })
-    }
-
-    /// Returns true if the workbook at `root` is from this release. Between releases, a workbook
-    /// has no list of checksums, so we compare the tools' sources instead.
-    pub fn is_release_of(self, root: &Path) -> bool {
-        let prefix = if root.join(LIST).is_file() {
-            LIST
-        } else {
-            "tests/tools/"
-        };
-        let is_same = |(path, file): (String, archive::File)| {
-            fs::read(root.join(path)).is_ok_and(|bytes| bytes == file.bytes)
-        };
-        archive::read(self.0, |path| path.starts_with(prefix))
-            .is_some_and(|files| files.into_iter().all(is_same))
-    }
-
-    /// Replaces the contents of `dir` with the release. Does nothing if it's already there, because
-    /// rewriting the files would make cargo recompile the updater.
-    pub fn unpack(self, dir: &Path) -> Result<(), Error> {
-        let mut hasher = DefaultHasher::new();
-        self.0.hash(&mut hasher);
-        let hash = hasher.finish().to_string();
-        let stamp = dir.join(".unpacked");
-        if fs::read_to_string(&stamp).is_ok_and(|text| text == hash) {
-            return Ok(());
+/// Runs the command, and returns its exit code.
+pub fn run(invocation: &Invocation, release: Release) -> Result<u8, Error> {
+    let program = invocation.program();
+    let wants_help = invocation.has("--help")
+        || invocation.has("-h")
+        || invocation.words().first() == Some(&"help");
+    let command = match (program, root::enclosing()?) {
+        (Program::New, _) => return lab_new::run(&invocation.arguments, Some(release)),
+        (_, None) if wants_help => return lab_new::run(&["--help".into()], None),
+        (Program::Update, _) => build_updater(invocation, release)?,
+        (_, None) => return Err(root::no_workbook()),
+        (_, Some(root)) if release.is_in(&root) => {
+            command_for(&Build::new(program, &root, &root), invocation, &root)?
         }
+        (_, Some(root)) => defer_to_workbook(invocation, &root),
+    };
+    hand_over(command)
+}
 
-        if dir.exists() {
-            fs::remove_dir_all(dir).map_err(Error::file("remove", dir))?;
-        }
-        for (path, file) in self.files()? {
-            let path = dir.join(path);
-            file.put(&path).map_err(Error::file("write", &path))?;
-        }
-        fs::write(&stamp, hash).map_err(Error::file("write", &stamp))
-    }
+/// Returns the built-in release's updater. We build it in the old workbook's build directory, so
+/// that the workbook can reuse the compiled crates after the update.
+fn build_updater(invocation: &Invocation, release: Release) -> Result<Command, Error> {
+    let root = match crate::next_handout::named_workbook(invocation) {
+        Some(dir) => root::named(dir)?,
+        None => root::enclosing()?.ok_or_else(root::no_workbook)?,
+    };
+
+    let unpacked = build_folder::for_workbook(&root).join("release");
+    release.unpack(&unpacked)?;
+    let build = Build::new(Program::Update, &unpacked, &root);
+    let mut command = command_for(&build, invocation, &root)?;
+    command.env(RELEASE_VAR, unpacked);
+    Ok(command)
+}
+
+/// Returns the workbook's own `cargo lab`, and tells the user why. A workbook from another release
+/// needs its own tools, because they change together with the tests and their reports.
+fn defer_to_workbook(invocation: &Invocation, root: &Path) -> Command {
+    // A handout gets its updates from the course.
+    let advice = if root::is_handed_out(root) {
+        ""
+    } else {
+        ". Run `lab update` to bring the workbook up to date"
+    };
+    notes::say(&format!(
+        "this workbook and the installed `lab` are from different releases, so the workbook's own \
+         `cargo lab` will run instead{advice}"
+    ));
+
+    let mut command = Command::new("cargo");
+    command.arg("lab").args(&invocation.arguments);
+    command
 }

@@ -1,19 +1,30 @@
 //! Builds the program for a command when it's first needed, and later finds it without cargo.
 //!
-//! The programs are built in the workbook's [`build_folder`], so they share serde and its macros
-//! with the labs. Each has a stamp file, with a hash of the modification times and sizes of its
-//! sources. As long as the stamp matches, we don't have to start cargo or take a lock.
+//! We build it from a small generated workspace, because the labs are built that way too. Cargo can
+//! then reuse the simulator for them, which it wouldn't do for a member of the workbook's workspace.
+//!
+//! Cargo writes a *dep-info* file next to each thing that it builds, with the sources that went
+//! into it. As long as none of those has changed, we don't have to start cargo or take a lock.
 
-use crate::commands::Program;
-use crate::error::Error;
-use crate::freshness::{self, Part};
-use crate::{build_folder, cargo, machine};
+use lab_base::built_from::{self, BuiltFrom};
+use lab_base::error::Error;
+use lab_base::programs::Program;
+use lab_base::{build_folder, cargo, machine, portable};
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::atomic::AtomicBool;
 use std::thread;
+use std::time::SystemTime;
+
+/// The generated workspace in the build directory.
+const WORKSPACE_DIR: &str = "programs";
+
+/// The workbook's profiles, as a cargo config. In a manifest, cargo would warn about each package
+/// that they name but that this program doesn't use.
+const PROFILES_FILE: &str = "profiles.toml";
 
 /// The build of one program.
 pub struct Build {
@@ -47,10 +58,10 @@ impl Build {
 
     /// Returns the path of the executable, unless it's missing or its sources have changed.
     pub fn cached_executable(&self) -> Option<PathBuf> {
-        let stamp = fs::read_to_string(self.stamp_file()).ok()?;
-        let (_hashes, path) = stamp.split_once('\n')?;
-        let file = PathBuf::from(path);
-        (stamp == stamp_text(self.sources_hash(), &file)).then_some(file)
+        let note = fs::read_to_string(self.note_file()).ok()?;
+        let file = PathBuf::from(note.lines().next()?);
+        let is_current = note == self.describe(&file) && self.built_from().changed()?.is_empty();
+        (is_current && file.is_file()).then_some(file)
     }
 
     /// Builds the program, and returns the path of its executable. See [`cargo::follow`] for
@@ -63,20 +74,51 @@ impl Build {
         }
 
         build_folder::claim(&build_folder::for_workbook(&self.root), &self.root);
-        let sources_hash = self.sources_hash();
-        let mut parts = self.parts();
-        if self.program == Program::Learn {
-            parts.push(Part::simulator(&self.workspace));
-        }
-
-        let manifest = self.workspace.join("Cargo.toml");
-        freshness::before_build(&self.dir, &manifest, &parts)?.map_err(Error::Environment)?;
+        built_from::touch_missed(&self.dir)?;
+        self.write_workspace()?;
+        let start = SystemTime::now();
         let file = self.compile(on_progress)?;
-        freshness::after_build(&self.dir, &parts)?;
 
-        // If this fails, the next command only has to ask cargo again.
-        let _ = fs::write(self.stamp_file(), stamp_text(sources_hash, &file));
+        let note = self.note_file();
+        fs::write(&note, self.describe(&file)).map_err(Error::file("write", &note))?;
+        self.built_from().record(&self.sources(&file)?, start)?;
         Ok(file)
+    }
+
+    /// Writes a package that depends on the program and on the simulator. That gives their shared
+    /// crates the features that the labs need, so a lab doesn't have to compile them again.
+    fn write_workspace(&self) -> Result<(), Error> {
+        let read = |name: &str| {
+            let path = self.workspace.join(name);
+            fs::read_to_string(&path).map_err(Error::file("read", &path))
+        };
+        let path_to = |dir: &str| {
+            let path = portable::slashed(&self.workspace.join(dir));
+            path.replace('\\', "\\\\").replace('"', "\\\"")
+        };
+        let manifest = format!(
+            "package = {{ name = \"programs\", edition = \"2024\" }}\n\
+             lib.path = \"lib.rs\"\n\
+             dependencies.{}.path = \"{}\"\n\
+             dependencies.sim.path = \"{}\"\n\
+             [workspace]\n",
+            self.package(),
+            path_to(&format!("tests/tools/{}", self.program.dir())),
+            path_to("tests/sim"),
+        );
+
+        let dir = self.dir.join(WORKSPACE_DIR);
+        fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
+        for (name, text) in [
+            ("Cargo.toml", manifest),
+            ("Cargo.lock", read("Cargo.lock")?),
+            ("lib.rs", String::new()),
+            (PROFILES_FILE, profiles(&read("Cargo.toml")?)),
+        ] {
+            let path = dir.join(name);
+            fs::write(&path, text).map_err(Error::file("write", &path))?;
+        }
+        Ok(())
     }
 
     fn cargo_command(&self) -> Command {
@@ -87,12 +129,13 @@ impl Build {
             "--keep-going",
             "--message-format=json-render-diagnostics",
         ]);
-        // Selecting `sim` gives the shared crates the features that the labs need, so a lab doesn't
-        // have to compile them again.
-        command.args(["--package", &package, "--package", "sim", "--bins"]);
+        let dir = self.dir.join(WORKSPACE_DIR);
+        command.arg("--manifest-path").arg(dir.join("Cargo.toml"));
+        command.arg("--config").arg(dir.join(PROFILES_FILE));
+        command.args(["--package", &package]);
         if self.program == Program::Learn {
             // The first test needs the simulator, so build it now on a core that would be idle.
-            command.arg("--lib");
+            command.args(["--package", "sim"]);
         }
         cargo::build_in(&mut command, &self.dir);
         cargo::with_progress(&mut command);
@@ -145,56 +188,67 @@ impl Build {
         ))
     }
 
-    /// Returns the workbook's packages that the program is compiled from.
-    fn parts(&self) -> Vec<Part> {
-        let part = |package: &str, dir: &str, extra_paths: &[&str]| {
-            let mut paths = vec![self.workspace.join("tests/tools").join(dir)];
-            paths.extend(extra_paths.iter().map(|file| self.workspace.join(file)));
-            Part {
-                name: package.to_string(),
-                paths,
-                packages: vec![package.to_string()],
-                is_own_tests: false,
-            }
-        };
+    /// Returns the files that `executable` and the simulator were built from, and their manifests.
+    fn sources(&self, executable: &Path) -> Result<Vec<PathBuf>, Error> {
+        let dep_info = executable.with_extension("d");
+        let mut text = fs::read_to_string(&dep_info).map_err(Error::file("read", &dep_info))?;
+        if self.program == Program::Learn {
+            // The file is missing if the simulator didn't compile, which the first test reports.
+            text += &fs::read_to_string(executable.with_file_name("libsim.d")).unwrap_or_default();
+        }
 
-        let mut parts = vec![
-            part("lab", "lab", &[]),
-            part("lab-core", "core", &["tests/sim/trace/src"]),
-            part(&self.package(), self.program.dir(), &[]),
-        ];
-        if self.program == Program::Check {
-            parts.push(part("lab-learn", "learn", &[]));
-        }
-        if matches!(self.program, Program::Check | Program::Course) {
-            parts.push(part("lab-pages", "pages", &[]));
-        }
-        if matches!(self.program, Program::Learn | Program::Check) {
-            parts.push(part("lab-debugger", "debugger", &["tests/sim/trace/src"]));
-        }
-        parts
-    }
-
-    fn sources_hash(&self) -> u64 {
-        let mut paths: Vec<PathBuf> = self
-            .parts()
-            .into_iter()
-            .flat_map(|part| part.paths)
+        let files = dependencies(&text);
+        let manifests = files
+            .iter()
+            .flat_map(|file| file.ancestors())
+            .filter(|dir| dir.starts_with(&self.workspace))
+            .map(|dir| dir.join("Cargo.toml"))
+            .filter(|manifest| manifest.is_file());
+        let all: BTreeSet<PathBuf> = manifests
+            .chain(files.clone())
+            .chain([self.workspace.join("Cargo.lock")])
             .collect();
-        paths.push(self.workspace.join("Cargo.toml"));
-        freshness::metadata_hash(&paths)
+        Ok(all.into_iter().collect())
     }
 
-    fn stamp_file(&self) -> PathBuf {
-        self.dir.join(self.package()).with_extension("stamp")
+    fn built_from(&self) -> BuiltFrom {
+        BuiltFrom::new(&self.dir, &self.package())
+    }
+
+    /// Returns where `executable` is, and where its sources are. An installed `lab` builds its own
+    /// updater under the same name.
+    fn describe(&self, executable: &Path) -> String {
+        format!("{}\n{}\n", executable.display(), self.workspace.display())
+    }
+
+    fn note_file(&self) -> PathBuf {
+        self.dir.join(self.package()).with_extension("path")
     }
 }
 
-/// Returns the contents of the stamp for the executable `file`. It covers the executable itself
-/// too, because a build from another release may replace it.
-fn stamp_text(sources_hash: u64, file: &Path) -> String {
-    let file_hash = freshness::metadata_hash(&[file.to_path_buf()]);
-    format!("{sources_hash:016x} {file_hash:016x}\n{}", file.display())
+/// Returns the `[profile.…]` sections of a manifest.
+fn profiles(manifest: &str) -> String {
+    let mut sections = String::new();
+    let mut is_in_profile = false;
+    for line in manifest.split_inclusive('\n') {
+        if line.starts_with('[') {
+            is_in_profile = line.starts_with("[profile");
+        }
+        if is_in_profile {
+            sections += line;
+        }
+    }
+    sections
+}
+
+/// Returns the sources in dep-info files, whose lines look like `OUTPUT: a.rs my\ dir/b.rs`.
+fn dependencies(dep_info: &str) -> Vec<PathBuf> {
+    let protected = dep_info.replace("\\ ", "\0");
+    protected
+        .lines()
+        .flat_map(|line| line.split(' ').skip(1))
+        .map(|path| path.replace('\0', " ").into())
+        .collect()
 }
 
 /// Returns the path of the first executable in cargo's JSON messages.
@@ -213,6 +267,16 @@ fn executable(messages: &str) -> Option<PathBuf> {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn a_path_in_a_dep_info_file_may_have_spaces() {
+        let files =
+            super::dependencies("/my\\ work/lab: /my\\ work/a.rs /b.rs\nlibsim.rlib: /c.rs\n");
+        assert_eq!(
+            files,
+            ["/my work/a.rs", "/b.rs", "/c.rs"].map(std::path::PathBuf::from)
+        );
+    }
+
     #[test]
     fn a_path_from_cargo_may_have_quotes_and_backslashes() {
         let messages =

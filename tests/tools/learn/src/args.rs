@@ -1,79 +1,148 @@
-//! The arguments of each command for learners.
+//! The command line for learners, as clap parses it. The doc comments here are its help.
 //!
-//! Most commands have a type here, whose `parse` function is passed to [`CommandLine::read`]. That
-//! warns about any option that `parse` didn't read, so only read an option where it has an effect.
-//! The options are documented in [`lab::commands`].
+//! A lab or a stage can be named in many ways, so [`Command::resolve_names`] runs before a command.
 
 mod exact;
 mod real;
 
-pub use exact::with_exact_names;
-pub use real::{Cluster, Real, Shop};
+pub use real::{Real, Shop};
 
-use lab::command_line::CommandLine;
-use lab::error::Error;
-use lab_core::report::grade::Format;
+use clap::{ArgAction, Args, Parser, Subcommand, ValueEnum};
 use lab_core::run::testing::{Filter, Settings};
 use std::path::PathBuf;
 
-/// Parses a command that doesn't take any arguments.
-pub fn nothing(line: &CommandLine) -> Result<(), Error> {
-    line.at_most(0)
+/// Without a command, it opens the book in your browser, and tests your code as you save.
+#[derive(Parser)]
+pub struct CommandLine {
+    #[command(subcommand)]
+    pub command: Option<Command>,
+    #[command(flatten)]
+    pub book: BookOptions,
 }
 
-/// Returns the first argument. If it's missing, the error shows the command with these `example`
-/// arguments.
-fn require_lab(line: &CommandLine, example: &str) -> Result<String, Error> {
-    let name = line.command.name;
-    let title = line.command.title();
-    let and_stage = if line.command.words.contains("STAGE") {
-        " and an optional stage"
-    } else {
-        ""
-    };
-    line.word(0).ok_or_else(|| {
-        Error::Usage(format!(
-            "`{name}` takes a lab{and_stage}, as in `{title} {example}`"
-        ))
-    })
+#[derive(Subcommand)]
+pub enum Command {
+    /// Run the graded tests once; --mine runs your own tests
+    Test(Test),
+    /// Test as you save, without the book
+    Watch {
+        /// Test this bug hunt instead of the current stage
+        hunt: Option<String>,
+    },
+    /// Take the short course: all six patterns in 15 hours
+    ///
+    /// You write the key functions of each pattern, and we fill in the other tasks. Our code
+    /// doesn't earn points. On a new computer, this command also restores your progress.
+    #[command(verbatim_doc_comment)]
+    Short(Short),
+    /// Show the labs, their stages and your points
+    List(List),
+    /// Go to the next unfinished stage
+    Next,
+    /// Choose the current stage
+    Goto(Goto),
+    /// Write a whole lab from an empty file, or go back
+    ///
+    /// Both routes have the same tests, and each keeps its own code and points.
+    /// Example: cargo lab route raft whole
+    #[command(verbatim_doc_comment)]
+    Route(Route),
+    /// Show the next hint for a stage
+    ///
+    /// Each stage has three hints. They're free, except in a course's handout, where hint 2 costs
+    /// 10% of the stage's points and hint 3 brings that to 30%, unless your instructor has set
+    /// different rules.
+    #[command(verbatim_doc_comment)]
+    Hint(Hint),
+    /// Step through the last failure; --open shows a diagram
+    Replay(Replay),
+    /// Run your node in the browser, and choose each event yourself
+    Explore(Explore),
+    /// Find the one bug in a copy of our solution
+    ///
+    /// Once you've started a hunt, `test`, `watch`, `replay`, `hint`, `reset`, `diff` and
+    /// `solution` accept its name in place of a lab.
+    #[command(verbatim_doc_comment)]
+    Hunt(Hunt),
+    /// Compare your code with our solution
+    ///
+    /// Without a lab, it compares the current stage. Example: cargo lab diff lock 2
+    #[command(verbatim_doc_comment)]
+    Diff(Part),
+    /// Show our solution; --write copies it into your lab
+    ///
+    /// Stuck on one task? `cargo lab solution lock --task 2.3 --write` copies only that one.
+    /// If our task or stage doesn't compile with the rest of your code, your code is restored.
+    #[command(verbatim_doc_comment)]
+    Solution {
+        #[command(flatten)]
+        part: Part,
+        /// Replace this part of your code, after saving it in .lab/backup
+        #[arg(long)]
+        write: bool,
+    },
+    /// Restore the starter code; your work is saved in .lab/backup
+    Reset {
+        #[command(flatten)]
+        part: Part,
+        /// Restore only the lab's Cargo.toml, Cargo.lock and README.md
+        #[arg(long, conflicts_with_all = ["stage", "stages", "task"])]
+        manifest: bool,
+    },
+    /// Run a lab with its real system, or your design as real processes
+    ///
+    /// A design is your solution to a challenge or to `shards`. Other labs only take --yes, and
+    /// `raft` also takes --solution. The capstone never kills a system that you name.
+    #[command(verbatim_doc_comment)]
+    Real(Box<Real>),
+    /// Run the capstone's ticket shop, and open it in your browser
+    ///
+    /// The page lets you sell seats, and kill, pause or restart any process. Ctrl-C stops them all.
+    /// The shop runs on our servers. In the short course, our shop uses your server for each lab
+    /// whose steps pass.
+    #[command(verbatim_doc_comment)]
+    Shop(Shop),
+    /// Benchmark your code against our solution, using criterion
+    Bench(Bench),
+    /// Check the toolchain, the disk, the port and the real systems
+    Doctor(Doctor),
 }
 
-/// Which port to try first for a web page, and whether we may open it in a browser.
-#[derive(Clone, Copy)]
+// Which port to try first for a web page, and whether we may open it in a browser.
+#[derive(Args, Clone, Copy, Default)]
 pub struct BookOptions {
+    /// The first port to try for the page
+    #[arg(long, value_name = "N")]
     pub port: Option<u16>,
+    /// Print the address without opening a browser
+    #[arg(long = "no-open", action = ArgAction::SetFalse)]
     pub may_open: bool,
 }
 
-impl BookOptions {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        Ok(BookOptions {
-            port: line.number("port"),
-            may_open: !line.flag("no-open"),
-        })
-    }
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum Format {
+    Text,
+    Json,
 }
 
-/// Selects which runs of a random test to simulate.
-#[derive(Default, PartialEq)]
+// Selects which runs of a random test to simulate.
+#[derive(Args, Default, PartialEq)]
 pub struct RunOptions {
+    /// Run each random test with N seeds
+    #[arg(long, value_name = "N")]
     pub seeds: Option<u64>,
+    /// Run each random test with this seed only
+    #[arg(long, value_name = "S")]
     pub seed: Option<u64>,
-    /// The only faults to inject, in the form that a failure prints them.
+    /// Inject only these of the seed's faults, as printed by a failure
+    #[arg(long, value_name = "FAULTS")]
     pub keep: Option<String>,
+    /// Run the events in this file
+    #[arg(long, value_name = "FILE")]
     pub schedule: Option<PathBuf>,
 }
 
 impl RunOptions {
-    fn parse(line: &CommandLine) -> Self {
-        RunOptions {
-            seeds: line.number("seeds"),
-            seed: line.number("seed"),
-            keep: line.text("keep"),
-            schedule: line.path("schedule"),
-        }
-    }
-
     /// Returns true if the options say which runs to try. `--keep` alone doesn't.
     pub fn chooses_runs(&self) -> bool {
         self.seeds.is_some() || self.seed.is_some() || self.schedule.is_some()
@@ -83,7 +152,7 @@ impl RunOptions {
     /// because a test from `replay --save` has its own seed, which `--keep` applies to.
     pub fn note_unused_keep(&self) {
         if self.keep.is_some() && self.seed.is_none() {
-            lab::notes::say("--keep only selects faults if you also pass the run's --seed");
+            lab_base::notes::say("--keep only selects faults if you also pass the run's --seed");
         }
     }
 
@@ -102,340 +171,185 @@ impl RunOptions {
     }
 }
 
+#[derive(Args)]
 pub struct Test {
-    /// `[LAB [STAGE [TEST]]]`
+    /// Without a lab, it tests the current stage. TEST is a function's name, or its title in quotes
+    #[arg(value_names = ["LAB", "STAGE", "TEST"], num_args = 0..=3)]
     pub words: Vec<String>,
-    /// Run the learner's own tests instead of the graded ones.
+    /// Run your own tests; graded ones run on our solution and our bugs
+    #[arg(long, conflicts_with_all = ["seconds", "seeds", "seed", "keep", "schedule"])]
     pub mine: bool,
-    /// How long to search with new seeds after a pass.
+    /// Once the tests pass, try new seeds for N seconds
+    #[arg(long, value_name = "N", conflicts_with_all = ["seeds", "seed", "schedule"])]
     pub seconds: Option<u64>,
+    #[command(flatten)]
     pub run: RunOptions,
 }
 
-impl Test {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        let words = line.words.clone();
-        if line.flag("mine") {
-            line.at_most(1)?;
-            return Ok(Test {
-                words,
-                mine: true,
-                seconds: None,
-                run: RunOptions::default(),
-            });
-        }
-
-        line.at_most(3)?;
-        let run = RunOptions::parse(line);
-        let seconds = parse_seconds(line)?;
-        if seconds.is_some() && run.chooses_runs() {
-            return Err(Error::Usage(
-                "--seconds picks its own seeds, so you can't combine it with --seeds, --seed or \
-                 --schedule"
-                    .into(),
-            ));
-        }
-
-        Ok(Test {
-            words,
-            mine: false,
-            seconds,
-            run,
-        })
-    }
-}
-
-fn parse_seconds(line: &CommandLine) -> Result<Option<u64>, Error> {
-    let Some(text) = line.text("seconds") else {
-        return Ok(None);
-    };
-    text.parse()
-        .map(Some)
-        .map_err(|_| Error::Usage(format!("--seconds takes a whole number, not `{text}`")))
-}
-
+#[derive(Args)]
 pub struct List {
     pub lab: Option<String>,
 }
 
-impl List {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(1)?;
-        Ok(List { lab: line.word(0) })
-    }
-}
-
+#[derive(Args)]
 pub struct Goto {
     pub lab: String,
+    /// Without a stage, it goes to the lab's first unfinished one
     pub stage: Option<String>,
 }
 
-impl Goto {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(2)?;
-        Ok(Goto {
-            lab: require_lab(line, "lock 3")?,
-            stage: line.word(1),
-        })
-    }
-}
-
+#[derive(Args)]
 pub struct Route {
     pub lab: String,
-    /// `None` only shows the current route.
-    pub route: Option<lab::route::Route>,
+    /// `guided` or `whole`. Without one, it shows which route you're on
+    pub route: Option<lab_source::route::Route>,
 }
 
-impl Route {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(2)?;
-        let route = line.word(1).map(|word| word.parse()).transpose();
-        Ok(Route {
-            lab: require_lab(line, "raft whole")?,
-            route: route.map_err(Error::Usage)?,
-        })
-    }
-}
-
+#[derive(Args)]
 pub struct Hint {
-    /// The lab and the stage, or `None` for the current stage.
-    pub stage: Option<(String, String)>,
+    /// Without a lab and a stage, the hint is for the current stage
+    pub lab: Option<String>,
+    pub stage: Option<String>,
+    /// With json, it never asks
+    #[arg(long, default_value = "text")]
     pub format: Format,
+    /// In a course, pay for the hint without asking
+    #[arg(long, short)]
     pub yes: bool,
 }
 
-impl Hint {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(2)?;
-        if line.words.len() == 1 {
-            return Err(Error::Usage(
-                "`hint` takes a lab and a stage, as in `cargo lab hint lock 3`. Leave out both for \
-                 the current stage".into(),
-            ));
-        }
-        let format = Format::from_command_line(line)?;
-        if format == Format::Junit {
-            return Err(Error::Usage(
-                "`hint` doesn't support the junit format: use text or json".into(),
-            ));
-        }
-
-        Ok(Hint {
-            stage: line.word(0).zip(line.word(1)),
-            format,
-            yes: line.flag("yes"),
-        })
-    }
-}
-
+#[derive(Args)]
 pub struct Hunt {
-    /// The hunt to start, or the lab whose hunts are listed.
+    /// The hunt to start. With a lab or nothing, it lists the hunts
+    #[arg(value_name = "LAB|HUNT")]
     pub word: Option<String>,
+    /// Don't ask before giving away unfinished stages
+    #[arg(long, short)]
     pub yes: bool,
+    #[command(flatten)]
     pub book: BookOptions,
 }
 
-impl Hunt {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(1)?;
-        Ok(Hunt {
-            word: line.word(0),
-            yes: line.flag("yes"),
-            book: BookOptions::parse(line)?,
-        })
-    }
-}
-
+#[derive(Args)]
 pub struct Short {
+    /// Remove the code we filled in, and keep your own
+    #[arg(long)]
     pub leave: bool,
+    /// Don't ask before giving away unfinished stages
+    #[arg(long, short)]
     pub yes: bool,
 }
 
-impl Short {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(0)?;
-        Ok(Short {
-            leave: line.flag("leave"),
-            yes: line.flag("yes"),
-        })
-    }
-}
-
-/// Selects which steps of a run the terminal shows.
-#[derive(Default)]
+// Selects which steps of a run the terminal shows.
+#[derive(Args, Default)]
 pub struct StepFilter {
-    /// Don't collapse any steps.
+    /// Show every step, without collapsing any
+    #[arg(long)]
     pub whole: bool,
-    /// Only show the steps that mention this text.
+    /// Show only the steps that mention TEXT, such as 2082 or "voucher 4"
+    #[arg(long, value_name = "TEXT", allow_negative_numbers = true)]
     pub only: Option<String>,
-    /// Only show this step, and the nodes' fields after it.
+    /// Show this step, and every node's fields after it
+    #[arg(long, value_name = "STEP")]
     pub at: Option<usize>,
 }
 
-#[derive(Default)]
+/// The events that a learner has chosen. With this name, clap reads them all from one value.
+type Choices = Vec<usize>;
+
+#[derive(Args, Default)]
 pub struct Replay {
     pub lab: Option<String>,
+    /// A graded test, one of your own tests, or a run that you saved in the explorer
     pub test: Option<String>,
-    pub run: RunOptions,
+    /// The test in `LAB STAGE TEST`, as the command `test` takes it.
+    #[arg(hide = true)]
+    pub test_after_stage: Option<String>,
+    /// Show the run as a diagram in your browser
+    #[arg(long)]
+    pub open: bool,
+    #[command(flatten)]
     pub steps: StepFilter,
-    /// The number of the fault to leave out.
+    /// Run again without this fault (give its number)
+    #[arg(long, value_name = "FAULT")]
     pub without: Option<usize>,
-    /// The step after which the learner takes over the run.
+    /// Take over after this step, and list what can happen next
+    #[arg(long, value_name = "STEP")]
     pub from: Option<usize>,
-    /// The events that the learner has chosen since then.
-    pub choices: Vec<usize>,
-    /// Save the run as a test with this name.
+    /// With --from: the numbers of your choices so far
+    #[arg(long = "choose", value_name = "N,N", requires = "from", value_parser = parse_choices)]
+    #[arg(default_value = "", hide_default_value = true)]
+    pub choices: Choices,
+    /// Add the run to tests/mine.rs, as a test with this name
+    #[arg(long, value_name = "NAME", conflicts_with = "from")]
     pub save: Option<String>,
+    #[command(flatten)]
+    pub run: RunOptions,
+    #[command(flatten)]
+    pub book: BookOptions,
     /// Don't print the run, because the replay page will show it.
+    #[arg(skip)]
     pub is_quiet: bool,
-    /// Set if `--open` asks for the replay page.
-    pub open: Option<BookOptions>,
 }
 
-impl Replay {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(2)?;
-        let open = line
-            .flag("open")
-            .then(|| BookOptions::parse(line))
-            .transpose()?;
-        let from = line.number("from");
-        let without = line.number("without");
-        let save = line.text("save");
-
-        let choices = parse_choices(&line.text("choose").unwrap_or_default())?;
-        if from.is_none() && !choices.is_empty() {
-            return Err(Error::Usage("--choose needs --from STEP".into()));
-        }
-        if from.is_some() && save.is_some() {
-            return Err(Error::Usage(
-                "--save only records a seed and its faults, so it can't save the choices you make \
-                 with --from"
-                    .into(),
-            ));
-        }
-
-        Ok(Replay {
-            lab: line.word(0),
-            test: line.word(1),
-            run: RunOptions::parse(line),
-            steps: StepFilter {
-                whole: line.flag("whole"),
-                only: line.text("only"),
-                at: line.number("at"),
-            },
-            without,
-            from,
-            choices,
-            save,
-            is_quiet: false,
-            open,
-        })
-    }
-}
-
-fn parse_choices(text: &str) -> Result<Vec<usize>, Error> {
+fn parse_choices(text: &str) -> Result<Choices, &'static str> {
     text.split([',', ' '])
         .filter(|number| !number.is_empty())
         .map(str::parse)
         .collect::<Result<_, _>>()
-        .map_err(|_| Error::Usage(format!("--choose takes numbers such as 4,12, not `{text}`")))
+        .map_err(|_| "it takes numbers such as 4,12")
 }
 
+#[derive(Args)]
 pub struct Explore {
     pub lab: Option<String>,
-    /// `last`, or the name of a run.
+    /// `last` starts from your last failure, and RUN from a run that the book shows
+    #[arg(value_name = "last|RUN")]
     pub from: Option<String>,
+    /// Start from the events in this file
+    #[arg(long, value_name = "FILE", conflicts_with = "from")]
     pub schedule: Option<PathBuf>,
+    /// With json, it answers one request from the page, read from standard input
+    #[arg(long, default_value = "text")]
     pub format: Format,
+    #[command(flatten)]
     pub book: BookOptions,
 }
 
-impl Explore {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(2)?;
-        let from = line.word(1);
-        Ok(Explore {
-            lab: line.word(0),
-            schedule: if from.is_none() {
-                line.path("schedule")
-            } else {
-                None
-            },
-            from,
-            format: Format::from_command_line(line)?,
-            book: BookOptions::parse(line)?,
-        })
-    }
-}
-
-/// The arguments of `diff`, `solution` and `reset`, which select a part of a lab.
+// The arguments of `diff`, `solution` and `reset`, which select a part of a lab.
+#[derive(Args)]
 pub struct Part {
-    pub command: &'static str,
+    // This is only empty until the names are resolved.
+    #[arg(default_value = "", hide_default_value = true)]
     pub lab: String,
-    /// The number of a stage, or of one of its tasks.
+    /// Only this stage, or one of its tasks
     pub stage: Option<String>,
-    pub stages: Option<String>,
+    /// Only this task; a bare 2.3 can also mean all of stage 2
+    #[arg(long, value_name = "2.3")]
     pub task: Option<String>,
+    /// Only these stages
+    #[arg(long, value_name = "1-3")]
+    pub stages: Option<String>,
+    /// Don't ask before showing or replacing code
+    #[arg(long, short)]
     pub yes: bool,
+    /// The command's name, for advice.
+    #[arg(skip)]
+    pub command: &'static str,
 }
 
-impl Part {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(2)?;
-        Ok(Part {
-            command: line.command.name,
-            lab: require_lab(line, "lock 2")?,
-            stage: line.word(1),
-            stages: line.text("stages"),
-            task: line.text("task"),
-            yes: line.flag("yes"),
-        })
-    }
-}
-
-pub enum Reset {
-    /// Restore only the generated files of the lab with this name.
-    Manifest(String),
-    Code(Part),
-}
-
-impl Reset {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        if !line.flag("manifest") {
-            return Part::parse(line).map(Reset::Code);
-        }
-        line.at_most(1)?;
-        require_lab(line, "lock 2").map(Reset::Manifest)
-    }
-}
-
+#[derive(Args)]
 pub struct Bench {
     pub lab: String,
+    /// A regular expression that selects cases by name, such as `maglev`
     pub filter: Option<String>,
 }
 
-impl Bench {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(2)?;
-        Ok(Bench {
-            lab: require_lab(line, "cache")?,
-            filter: line.word(1),
-        })
-    }
-}
-
+#[derive(Args)]
 pub struct Doctor {
+    /// The port to check (default: 4173)
+    #[arg(long, value_name = "N")]
     pub port: Option<u16>,
-}
-
-impl Doctor {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(0)?;
-        Ok(Doctor {
-            port: line.number("port"),
-        })
-    }
 }
 
 #[cfg(test)]
@@ -444,13 +358,11 @@ mod tests {
 
     #[test]
     fn seconds_must_be_a_whole_number() {
-        let parse = |value: &str| {
-            let line = CommandLine::parse(["test", "--seconds", value].map(Into::into))?;
-            Test::parse(&line).map(|args| args.seconds)
-        };
-        assert_eq!(parse("300").unwrap(), Some(300));
+        let parse = |value: &str| CommandLine::try_parse_from(["lab", "test", "--seconds", value]);
+        let command = parse("300").unwrap().command;
+        assert!(matches!(command, Some(Command::Test(test)) if test.seconds == Some(300)));
         for value in ["5m", "1.5", "-1"] {
-            assert!(matches!(parse(value), Err(Error::Usage(_))), "{value}");
+            assert!(parse(value).is_err(), "{value}");
         }
     }
 }

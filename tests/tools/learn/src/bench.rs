@@ -3,8 +3,8 @@
 
 use crate::args;
 use crate::exercises::{self, has_feature};
-use lab::error::{Error, GOOD};
-use lab::machine::advice_after_build;
+use lab_base::error::{Error, GOOD};
+use lab_base::machine::advice_after_build;
 use lab_core::build::cargo;
 use lab_core::workbook::{Workbook, checksums};
 use std::fs;

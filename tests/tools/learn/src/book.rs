@@ -5,9 +5,9 @@
 //! that commands such as `replay --open` can use the same server.
 
 use crate::args::BookOptions;
-use lab::error::Error;
-use lab::waiting_page::{PORT, WaitingPage};
-use lab::{browser, build_folder, machine, style};
+use lab_base::error::Error;
+use lab_base::waiting_page::{PORT, WaitingPage};
+use lab_base::{browser, build_folder, machine, style};
 use lab_core::build::cargo;
 use lab_core::exec::{launcher, process};
 use lab_core::workbook::Workbook;
@@ -223,7 +223,7 @@ fn download_for_labs(paths: &Paths, shared: &Shared) -> Result<bool, String> {
 /// Builds `lab-book`, and returns its path.
 fn build(paths: &Paths, shared: &Shared, on_state: &impl Fn(State)) -> Result<PathBuf, String> {
     let mut cargo = cargo::build_book(&paths.root);
-    lab::cargo::with_progress(&mut cargo);
+    lab_base::cargo::with_progress(&mut cargo);
     let mut command = launcher::background(&cargo).map_err(|error| error.to_string())?;
     command
         .arg("--message-format=json-render-diagnostics")
@@ -246,7 +246,7 @@ fn build(paths: &Paths, shared: &Shared, on_state: &impl Fn(State)) -> Result<Pa
     let (succeeded, programs, log) = thread::scope(|scope| {
         let programs = scope.spawn(move || stdout.map(|pipe| cargo::executables(pipe, "bin")));
         let succeeded = scope.spawn(|| wait_for(&shared.child, child));
-        let log = stderr.map(|pipe| lab::cargo::follow(pipe, on_progress));
+        let log = stderr.map(|pipe| lab_base::cargo::follow(pipe, on_progress));
         (
             succeeded.join().unwrap_or(false),
             programs.join().ok().flatten(),
@@ -370,7 +370,7 @@ fn log_summary(Paths { root, log, .. }: &Paths) -> String {
     let line = text.lines().find(is_error).or(text.lines().last());
     match line {
         Some(line) => {
-            let file = lab::portable::slashed(log.strip_prefix(root).unwrap_or(log));
+            let file = lab_base::portable::slashed(log.strip_prefix(root).unwrap_or(log));
             format!("{line} (full log in {file})")
         }
         None => "the log is empty".into(),

@@ -6,11 +6,10 @@
 
 use crate::args;
 use crate::exercises::{self, CHALLENGES, SHARDS};
-use lab::error::Error;
-use lab::machine::advice_after_build;
-use lab_core::build::build_folder;
+use lab_base::build_folder;
+use lab_base::error::Error;
+use lab_base::machine::advice_after_build;
 use lab_core::build::cargo;
-use lab_core::run::testing::{self, Side};
 use lab_core::workbook::design_costs::REFERENCE;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{Workbook, results, standing};
@@ -18,22 +17,36 @@ use serde_json::json;
 use std::fs;
 use std::hash::{BuildHasher, RandomState};
 use std::process::Command;
-use std::sync::atomic::AtomicBool;
 
 /// How many stages of the Raft lab the sharded bank needs.
 const RAFT_STAGES: usize = 5;
 
 const DEFAULT_PORT: u16 = 4300;
 
+const DEFAULT_LOAD_SECS: u64 = 30;
+/// A longer load could fill the cluster's history of operations.
+const MAX_LOAD_SECS: u64 = 240;
+
 /// Returns true if `cargo lab real` runs this lab as a cluster.
 pub fn supports(lab: &str) -> bool {
     [CHALLENGES, SHARDS].contains(&lab)
 }
 
-pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
+pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     let lab = workbook.lab(&args.lab)?;
     let stage = select_stage(workbook, lab, args)?;
-    if args.own_raft {
+    let seconds = args.seconds.unwrap_or(DEFAULT_LOAD_SECS);
+    if !(1..=MAX_LOAD_SECS).contains(&seconds) {
+        return Err(Error::Usage(format!(
+            "--seconds needs a whole number from 1 to {MAX_LOAD_SECS}"
+        )));
+    }
+
+    let mut used = vec!["solution", "check", "seed", "port", "no-open"];
+    used.extend(args.check.then_some("seconds"));
+    used.extend((lab.name == SHARDS).then_some("own-raft"));
+    args.only(&used);
+    if uses_own_raft(args) {
         require_raft(workbook)?;
     }
 
@@ -42,7 +55,7 @@ pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
         "test_command": format!("cargo lab test {} {}", lab.name, stage.number()),
         "data": ".lab/cluster",
         "check": args.check,
-        "seconds": args.seconds,
+        "seconds": seconds,
         "seed": args.seed.unwrap_or_else(|| RandomState::new().hash_one(0) % 10_000),
         "port": args.page.port.unwrap_or(DEFAULT_PORT),
         "open": args.page.may_open,
@@ -55,11 +68,15 @@ pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
     exercises::hand_over(program)
 }
 
+fn uses_own_raft(args: &args::Real) -> bool {
+    args.own_raft && args.lab == SHARDS
+}
+
 /// Returns the last stage of `shards`, or the challenge that was named or else tested last.
 fn select_stage<'w>(
     workbook: &'w Workbook,
     lab: &'w Lab,
-    args: &args::Cluster,
+    args: &args::Real,
 ) -> Result<&'w Stage, Error> {
     if lab.name == SHARDS {
         return Ok(lab.stages.last().expect("a lab has stages"));
@@ -94,7 +111,7 @@ fn require_raft(workbook: &Workbook) -> Result<(), Error> {
 }
 
 /// Compiles the cluster's program, and returns a command that starts it.
-fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command, Error> {
+fn build(workbook: &Workbook, lab: &Lab, args: &args::Real) -> Result<Command, Error> {
     let fail = |message: &str| Err(Error::Environment(message.into()));
     let (feature, library) = match lab.name.as_str() {
         SHARDS if args.solution => ("shards-reference", "shards_solution"),
@@ -130,7 +147,7 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
         "--features",
         feature,
     ]);
-    if args.own_raft {
+    if uses_own_raft(args) {
         command.args(["--features", &format!("{library}/own-raft")]);
     }
     // Favor compile time. The nodes mostly wait for the disk, so they don't need optimizing.
@@ -144,18 +161,16 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
     command.current_dir(&workbook.root);
     cargo::build_in(&mut command, &dir);
 
-    let package = testing::package(workbook, lab, Side::Learner);
-    let built = cargo::with_lock(&package, &dir, &AtomicBool::new(false), || {
+    let status = cargo::with_lock(&workbook.root, &lab.name, || {
         command.status().map_err(exercises::cannot_start_cargo)
     })?;
-    match built {
-        Ok(status) if status.success() => Ok(Command::new(program)),
-        Ok(_) => fail(&format!(
+    if !status.success() {
+        return fail(&format!(
             "the code didn't compile; see cargo's errors above. {}",
             advice_after_build(&dir)
-        )),
-        Err(failure) => fail(&failure.output),
+        ));
     }
+    Ok(Command::new(program))
 }
 
 /// Returns a title and the costs that the simulator measured in the learner's last test. Uses our

@@ -3,13 +3,13 @@
 //! We search the compiler's output for familiar errors, and the learner's code for things that make
 //! a run nondeterministic. For example, code that iterates over a `HashMap` may only pass by luck.
 
-use lab::rust_text::code_only;
-use lab::skeleton;
-use lab::style::{Color, paint};
+use lab_base::style::{Color, paint};
 use lab_core::build::cargo::Built;
 use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
+use lab_source::rust_text::code_only;
+use lab_source::skeleton;
 use std::path::Path;
 
 const USE_BTREE_MAP: &str = "its iteration order changes from run to run: use BTreeMap";

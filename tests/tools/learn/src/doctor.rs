@@ -4,10 +4,11 @@
 //! passed.
 
 use crate::args;
-use lab::error::Error;
-use lab::machine;
-use lab::style::{self, Color, paint};
-use lab_core::build::{build_folder, linker};
+use lab_base::build_folder;
+use lab_base::error::Error;
+use lab_base::machine;
+use lab_base::style::{self, Color, paint};
+use lab_core::build::linker;
 use lab_core::exec::process::End;
 use lab_core::exec::{capture, temporary};
 use lab_core::hunt::sources::GET_RUSTFMT;
@@ -116,7 +117,7 @@ fn check_toolchain(workbook: &Workbook) -> bool {
         // Rustup passes its choice on in this variable.
         let advice = advice_on_toolchain(std::env::var_os("RUSTUP_TOOLCHAIN").is_some());
         let mut text = format!("{found}, but {} asks for {wanted}: {advice}", pin.file);
-        if !lab::root::is_handed_out(&workbook.root) {
+        if !lab_base::root::is_handed_out(&workbook.root) {
             text += ". If you aren't teaching a course, you can delete that file instead";
         }
         return report_missing("toolchain", &text);
@@ -219,7 +220,7 @@ fn check_disk(workbook: &Workbook) -> bool {
 }
 
 fn check_port(requested: Option<u16>) {
-    let port = requested.unwrap_or(lab::waiting_page::PORT);
+    let port = requested.unwrap_or(lab_base::waiting_page::PORT);
     match TcpListener::bind((Ipv4Addr::LOCALHOST, port)) {
         Ok(_) => report_ok("port", &format!("{port} is free for the book")),
         Err(error) if error.kind() == ErrorKind::AddrInUse => report_note(
@@ -238,7 +239,7 @@ fn check_port(requested: Option<u16>) {
 }
 
 fn check_browser() {
-    let opener = lab::browser::opener();
+    let opener = lab_base::browser::opener();
     match find_on_path(opener) {
         Some(_) => report_ok("browser", &format!("opens with {opener}")),
         None => report_note(

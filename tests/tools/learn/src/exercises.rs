@@ -1,7 +1,7 @@
 //! Helpers for the commands that start a program in `tests/exercises`: `real`, `shop` and `bench`.
 
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::workbook::Workbook;
 use std::fs;
 use std::process::{Command, Stdio};

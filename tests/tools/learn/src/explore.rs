@@ -13,11 +13,11 @@ mod saved;
 mod start;
 
 use crate::args;
+use crate::args::Format;
 use crate::book;
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::names;
-use lab_core::report::grade::Format;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{results, standing};
@@ -58,11 +58,8 @@ pub fn command(workbook: &Workbook, args: &args::Explore) -> Result<u8, Error> {
     match args.format {
         Format::Json => {
             style::put(&format!("{}\n", ask::handle_request(workbook, lab)?));
-            Ok(lab::error::GOOD)
+            Ok(lab_base::error::GOOD)
         }
-        Format::Junit => Err(Error::Usage(
-            "`explore` doesn't support the junit format".into(),
-        )),
         Format::Text => open(workbook, lab, named.and_then(|named| named.stage), args),
     }
 }
@@ -93,10 +90,10 @@ fn open(
     style::put("  building the scenes (takes about a minute the first time)\n");
     if let Build::Failed { .. } = program::ensure_built(workbook, lab, CompilerOutput::Shown)? {
         style::put("  your code doesn't compile yet: fix the errors and try again\n");
-        return Ok(lab::error::NOT_GREEN);
+        return Ok(lab_base::error::NOT_GREEN);
     }
 
     let page = format!("explore-{}.html{fragment}", lab.name);
     book::open_page(workbook, args.book, "explore", &page)?;
-    Ok(lab::error::GOOD)
+    Ok(lab_base::error::GOOD)
 }

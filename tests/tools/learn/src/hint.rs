@@ -3,11 +3,11 @@
 //! In a course, hints after the first can cost points, so we ask before showing one. Once a stage
 //! is done, all of its hints are free.
 
+use crate::args::Format;
 use crate::{args, take};
-use lab::error::Error;
-use lab::notes;
-use lab::style;
-use lab_core::report::grade::Format;
+use lab_base::error::Error;
+use lab_base::notes;
+use lab_base::style;
 use lab_core::report::readable;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::hint_rules::rules;
@@ -23,12 +23,16 @@ const LAST_LEVEL: u8 = 3;
 
 pub fn command(workbook: &Workbook, args: &args::Hint) -> Result<(), Error> {
     let progress = standing::load(workbook)?;
-    let (lab, stage) = match &args.stage {
-        Some((lab, stage)) => {
+    let (lab, stage) = match (&args.lab, &args.stage) {
+        (Some(_), None) => {
+            return Err(Error::Usage("`hint` takes a lab and a stage, as in `cargo lab hint lock 3`. Leave out both for \
+                 the current stage".into()));
+        }
+        (Some(lab), Some(stage)) => {
             let lab = workbook.lab(lab)?;
             (lab, workbook.stage(lab, stage)?)
         }
-        None => standing::current(workbook, &progress)?,
+        (None, _) => standing::current(workbook, &progress)?,
     };
 
     let level = next_level(&progress, lab, stage);
@@ -50,7 +54,7 @@ pub fn command(workbook: &Workbook, args: &args::Hint) -> Result<(), Error> {
 
     let shown = reveal(workbook, lab, stage, level)?;
     match args.format {
-        Format::Text | Format::Junit => {
+        Format::Text => {
             style::put(&format!(
                 "  {} {}: {}\n",
                 lab.name,

@@ -6,29 +6,23 @@
 pub mod overview;
 pub mod texts;
 
-use crate::args::{self, BookOptions};
+use crate::args::{self, Command, CommandLine};
 use crate::terminal::ERASE_TO_END_OF_ROW;
 use crate::test_run::{self, Selection};
 use crate::{book, compare, part, replay, test_command, window};
-use lab::command_line::CommandLine;
-use lab::error::{Error, GOOD, code};
-use lab::spelling::suggestion;
-use lab::style;
+use lab_base::error::{Error, GOOD, code};
+use lab_base::style;
 use lab_core::build::cargo::Built;
 use lab_core::hunt::{self, Hunt, folder};
 use lab_core::names;
 use lab_core::report::readable::print_wrapped;
 use lab_core::run::testing::Settings;
+use lab_core::text::spelling::suggestion;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::verdict::StageResult;
 use lab_core::workbook::{Workbook, standing};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{env, slice};
-
-/// The commands that [`redirect`] runs.
-const COMMANDS: [&str; 8] = [
-    "", "watch", "test", "replay", "hint", "reset", "diff", "solution",
-];
 
 /// Starts a hunt, or lists the hunts if the argument is a lab or is missing.
 pub fn command(workbook: &Workbook, args: &args::Hunt) -> Result<u8, Error> {
@@ -86,21 +80,29 @@ fn hunt_of(entered: &Workbook) -> &Hunt {
 /// Returns the hunt that `line` applies to, if any. That's the one it names or, if it has no
 /// arguments, the one given by the environment or the current directory.
 pub fn target_of(workbook: &Workbook, line: &CommandLine) -> Result<Option<Hunt>, Error> {
-    if !COMMANDS.contains(&line.command.name) {
-        return Ok(None);
-    }
-    let Some(word) = line.word(0) else {
+    let word = match &line.command {
+        None => None,
+        Some(Command::Watch { hunt }) => hunt.as_ref(),
+        Some(Command::Test(args)) => args.words.first(),
+        Some(Command::Replay(args)) => args.lab.as_ref(),
+        Some(Command::Hint(args)) => args.lab.as_ref(),
+        Some(
+            Command::Diff(part) | Command::Solution { part, .. } | Command::Reset { part, .. },
+        ) => Some(&part.lab).filter(|word| !word.is_empty()),
+        Some(_) => return Ok(None),
+    };
+    let Some(word) = word else {
         let name = env::var(book::HUNT_VARIABLE)
             .ok()
             .or_else(|| name_from_current_dir(workbook));
         return name.map(|name| find(workbook, &name)).transpose();
     };
-    if !hunt::is_valid_name(&word) || names::find(workbook, &word).is_ok() {
+    if !hunt::is_valid_name(word) || names::find(workbook, word).is_ok() {
         return Ok(None);
     }
     Ok(hunt::all(workbook)?
         .into_iter()
-        .find(|hunt| hunt.name == word))
+        .find(|hunt| hunt.name == *word))
 }
 
 fn name_from_current_dir(workbook: &Workbook) -> Option<String> {
@@ -111,8 +113,8 @@ fn name_from_current_dir(workbook: &Workbook) -> Option<String> {
     Some(inside.iter().next()?.to_str()?.to_string())
 }
 
-/// Runs one of the [`COMMANDS`] on a hunt.
-pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u8, Error> {
+/// Runs `line` on its [target](target_of).
+pub fn redirect(workbook: &Workbook, hunt: Hunt, line: CommandLine) -> Result<u8, Error> {
     let name = hunt.name.clone();
     if !hunt.is_started(&workbook.root) {
         return Err(Error::Usage(format!(
@@ -120,48 +122,48 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
         )));
     }
 
-    let only_name = |line: &CommandLine| line.at_most(1);
-    match line.command.name {
-        "reset" | "diff" | "solution" if line.flag("task") || line.flag("stages") => {
+    match line.command {
+        Some(
+            Command::Diff(part) | Command::Solution { part, .. } | Command::Reset { part, .. },
+        ) if part.stage.is_some() || part.task.is_some() || part.stages.is_some() => {
             return Err(Error::Usage(format!(
-                "`{name}` is a hunt, which has one bug and no tasks, so --task and --stages don't \
-                 apply"
+                "`{name}` is a hunt, which has one bug and no tasks, so a stage, --task and \
+                 --stages don't apply"
             )));
         }
-        "reset" if line.flag("manifest") => {
-            line.read(only_name)?;
+        Some(Command::Reset { manifest: true, .. }) => {
             enter(workbook, hunt)?;
             print_wrapped("restored the hunt's Cargo.toml\n");
         }
-        "reset" => {
-            line.read(only_name)?;
-            reset(workbook, hunt)?;
-        }
-        command @ ("diff" | "solution") => {
-            let yes = line.read(|line| only_name(line).map(|()| line.flag("yes")))?;
-            let question = "You haven't solved this hunt yet. Show the bug anyway?";
-            if yes || hunt.is_solved(&workbook.root) || confirm(question, command, &hunt)? {
-                match command {
-                    "diff" => compare::hunt(workbook, &hunt)?,
-                    _ => print_wrapped(&texts::story_with_sources(workbook, &hunt)),
-                }
+        Some(Command::Reset { .. }) => reset(workbook, hunt)?,
+        Some(Command::Diff(part)) => {
+            if part.yes || may_reveal(workbook, &hunt, "diff")? {
+                compare::hunt(workbook, &hunt)?;
             }
         }
-        "hint" => {
-            line.read(only_name)?;
+        Some(Command::Solution { part, write }) => {
+            if write {
+                lab_base::notes::say(
+                    "--write has no effect in a hunt, so your code stays as it is",
+                );
+            }
+            if part.yes || may_reveal(workbook, &hunt, "solution")? {
+                print_wrapped(&texts::story_with_sources(workbook, &hunt));
+            }
+        }
+        Some(Command::Hint(_)) => {
             let entered = enter(workbook, hunt)?;
             print_wrapped(&texts::next_hint(&entered, hunt_of(&entered))?);
         }
-        _ => {
-            let entered = enter(workbook, hunt)?;
-            let mut line = line.clone();
-            if line.words.is_empty() {
-                line.words.push(name);
-            }
-            return run_code(&entered, &args::with_exact_names(&entered, &line)?);
-        }
+        Some(command) => return run_code(&enter(workbook, hunt)?, command),
+        None => return window::run(&enter(workbook, hunt)?, Some(line.book)),
     }
     Ok(GOOD)
+}
+
+fn may_reveal(workbook: &Workbook, hunt: &Hunt, command: &str) -> Result<bool, Error> {
+    let question = "You haven't solved this hunt yet. Show the bug anyway?";
+    Ok(hunt.is_solved(&workbook.root) || confirm(question, command, hunt)?)
 }
 
 /// Restores the hunt's buggy code, and starts its hints over.
@@ -179,16 +181,20 @@ fn reset(workbook: &Workbook, hunt: Hunt) -> Result<(), Error> {
     Ok(())
 }
 
-/// Runs one of the commands that build the hunt's code.
-fn run_code(entered: &Workbook, line: &CommandLine) -> Result<u8, Error> {
-    match line.command.name {
-        "test" => test(entered, &line.read(args::Test::parse)?).map(code),
-        "replay" => replay::replay(entered, &line.read(args::Replay::parse)?).map(code),
-        "watch" => {
-            line.read(|line| line.at_most(1))?;
-            window::run(entered, None)
-        }
-        _ => window::run(entered, Some(line.read(BookOptions::parse)?)),
+/// Runs `test`, `replay` or `watch`, which build the hunt's code.
+fn run_code(entered: &Workbook, mut command: Command) -> Result<u8, Error> {
+    let name = &hunt_of(entered).name;
+    match &mut command {
+        Command::Test(args) if args.words.is_empty() => args.words.push(name.clone()),
+        Command::Replay(args) => args.lab = Some(name.clone()),
+        _ => {}
+    }
+    command.resolve_names(entered)?;
+
+    match &command {
+        Command::Test(args) => test(entered, args).map(code),
+        Command::Replay(args) => replay::replay(entered, args).map(code),
+        _ => window::run(entered, None),
     }
 }
 

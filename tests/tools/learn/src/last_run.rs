@@ -7,8 +7,8 @@
 mod outline;
 
 use crate::args::StepFilter;
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::build::paths;
 use lab_core::console;
 use lab_core::report::readable::print_wrapped;

@@ -5,9 +5,8 @@ use crate::hunt::overview;
 use crate::short::texts;
 use crate::untested::Untested;
 use crate::{args, route};
-use lab::error::Error;
-use lab::route::Route;
-use lab::style::{self, Color, paint};
+use lab_base::error::Error;
+use lab_base::style::{self, Color, paint};
 use lab_core::report::readable::print_wrapped;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::contents;
@@ -15,6 +14,7 @@ use lab_core::workbook::manifest::{Lab, OWN_TESTS_PERCENT, Stage};
 use lab_core::workbook::progress::{Progress, StageId};
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::as_sentence;
+use lab_source::route::Route;
 
 pub fn list(workbook: &Workbook, args: &args::List) -> Result<(), Error> {
     let labs = match &args.lab {

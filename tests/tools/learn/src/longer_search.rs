@@ -3,8 +3,8 @@
 
 use crate::test_run::{self, Selection};
 use crate::ticker::{PROGRESS_INTERVAL_SECS, every_second};
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::build::cargo::Built;
 use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;

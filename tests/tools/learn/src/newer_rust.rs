@@ -32,7 +32,7 @@ pub fn hint(workbook: &Workbook, lab: &Lab, output: &str) -> Option<String> {
         return None;
     }
 
-    let installed = Version::parse(&format!("1.{}", lab::cargo::minor_version()?))?;
+    let installed = Version::parse(&format!("1.{}", lab_base::cargo::minor_version()?))?;
     let is_newer = |version: &Version| version.without_patch() > installed;
     // Only rustup obeys a pin, so someone with another Rust can have a pin that's newer.
     if let Some(pin) = Pin::read(&workbook.root).ok()? {

@@ -6,8 +6,8 @@
 //! waiting.
 
 use crate::last_run;
-use lab::error::Error;
-use lab::{notes, style};
+use lab_base::error::Error;
+use lab_base::{notes, style};
 use lab_core::build::cargo::{Built, Package};
 use lab_core::run::regressions::{MAX_EVENTS, best_failure, keep_option};
 use lab_core::run::testing::{self, Filter, Settings};

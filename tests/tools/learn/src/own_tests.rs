@@ -3,8 +3,8 @@
 //! `cargo lab test --mine` runs them, and `cargo lab replay --save` adds a failed run to the file.
 
 use crate::test_run;
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::build::cargo;
 use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;

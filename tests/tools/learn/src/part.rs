@@ -7,9 +7,8 @@ pub mod functions;
 pub mod reference;
 
 use crate::args;
-use lab::error::Error;
-use lab::route::Route;
-use lab::{notes, style};
+use lab_base::error::Error;
+use lab_base::{notes, style};
 use lab_core::names::{self, Named};
 use lab_core::report::readable::{print_wrapped, wrap_to_terminal};
 use lab_core::workbook::Workbook;
@@ -17,6 +16,7 @@ use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::standing;
+use lab_source::route::Route;
 use reference::Reference;
 
 pub struct Part<'w> {

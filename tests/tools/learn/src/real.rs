@@ -4,9 +4,9 @@
 //! client crates.
 
 use crate::{args, doctor, exercises, shop};
-use lab::error::Error;
-use lab::machine::advice_after_build;
-use lab_core::build::build_folder;
+use lab_base::build_folder;
+use lab_base::error::Error;
+use lab_base::machine::advice_after_build;
 use lab_core::build::cargo;
 use lab_core::report::readable::print_wrapped;
 use lab_core::run::testing::{self, Settings, Side};
@@ -14,6 +14,27 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::StageResult;
 use std::sync::atomic::AtomicBool;
+
+/// Returns the names of the options that the exercise of `lab` takes.
+fn options_of(lab: &str) -> &'static [&'static str] {
+    match lab {
+        "capstone" => &[
+            "yes",
+            "solution",
+            "ours",
+            "seconds",
+            "seed",
+            "etcd",
+            "postgres",
+            "redis",
+            "kafka",
+            "memcached",
+            "consul",
+        ],
+        "raft" => &["yes", "solution"],
+        _ => &["yes"],
+    }
+}
 
 /// Runs the exercise, and returns its exit code: 0 if it showed what it should, 1 if it didn't, and
 /// 3 if the real system isn't installed.
@@ -29,8 +50,8 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
         ));
     }
 
+    let arguments = [vec![args.lab.clone()], args.only(options_of(name))].concat();
     if name == "capstone" {
-        let arguments = [std::slice::from_ref(&args.lab), &args.options].concat();
         return shop::run(workbook, args.solution, &arguments);
     }
     if !exercises::has_exercise(workbook, &lab.name) {
@@ -44,7 +65,7 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
         Some(first) if !args.solution => Some(find_server_stage(workbook, lab, first)?),
         _ => None,
     };
-    build_and_run(workbook, lab, args, server_stage)
+    build_and_run(workbook, lab, &arguments, server_stage)
 }
 
 /// Returns the last stage of the learner's code that the server may use, which is at least `first`.
@@ -86,10 +107,10 @@ fn find_server_stage(workbook: &Workbook, lab: &Lab, first: u32) -> Result<u32, 
 fn build_and_run(
     workbook: &Workbook,
     lab: &Lab,
-    args: &args::Real,
+    arguments: &[String],
     server_stage: Option<u32>,
 ) -> Result<u8, Error> {
-    let name = args.lab.as_str();
+    let name = lab.name.as_str();
     let dir = build_folder::for_workbook(&workbook.root);
     let program = format!("real{}", std::env::consts::EXE_SUFFIX);
     if !build_folder::programs(&dir).join(program).is_file() {
@@ -117,19 +138,18 @@ fn build_and_run(
     };
 
     // Build in a separate step, so that we don't hold the lock while the exercise runs.
-    let package = testing::package(workbook, lab, Side::Learner);
-    let built = cargo::with_lock(&package, &dir, &AtomicBool::new(false), || {
-        run_cargo("build", &[])
-    })?;
-    if !built.is_ok_and(|status| status.success()) {
+    let status = cargo::with_lock(&workbook.root, name, || run_cargo("build", &[]))?;
+    if !status.success() {
         return Err(Error::Environment(format!(
             "the exercise didn't compile; see cargo's errors above. {}",
             advice_after_build(&dir)
         )));
     }
 
-    let options = args.options.iter().map(String::as_str);
-    let arguments: Vec<&str> = ["--", name].into_iter().chain(options).collect();
+    let arguments: Vec<&str> = ["--"]
+        .into_iter()
+        .chain(arguments.iter().map(String::as_str))
+        .collect();
     match run_cargo("run", &arguments)?.code() {
         Some(code @ 0..=3) => Ok(code as u8),
         Some(exercises::INTERRUPTED) | None => Err(Error::Interrupted),

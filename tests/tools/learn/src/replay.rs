@@ -12,10 +12,9 @@ use crate::explore;
 use crate::last_run;
 use crate::test_run::{self, Selection};
 use detailed::rerun;
-use lab::error::Error;
-use lab::style;
-use lab_core::build::build_folder;
-use lab_core::build::freshness;
+use lab_base::build_folder;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::names;
 use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
@@ -37,8 +36,8 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<bool, Error> {
         Some(result) => result,
         None => replay_graded_test(workbook, args, &AtomicBool::new(false))?,
     };
-    if let Some(options) = args.open {
-        book::open_replay(workbook, options)?;
+    if args.open {
+        book::open_replay(workbook, args.book)?;
     }
     Ok(result.verdict == Verdict::Passed)
 }
@@ -149,13 +148,13 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
     };
 
     let package = testing::package(workbook, workbook.lab(&last.lab)?, Side::Learner);
-    let is_same_code = last.code.is_some() && last.code == freshness::content_hash(&package.parts);
+    let is_same_code = last.code.is_some() && last.code == package.code_hash();
     // After a save, the replay page asks for its test by name while `cargo lab` is still compiling.
     // It needs the result of the new code.
     if !is_same_code && args.test.is_some() {
         return Ok(None);
     }
-    let builder = package.build_dir.as_deref().and_then(build_folder::builder);
+    let builder = build_folder::builder(&package.build_dir);
     let rerun_would_add_something = !is_same_code || result.replay.is_some();
     if builder.is_none() && rerun_would_add_something {
         return Ok(None);

@@ -7,24 +7,21 @@ use crate::part::change::Change;
 use crate::part::reference::Reference;
 use crate::part::{Part, confirm, finished};
 use crate::{args, short};
-use lab::error::Error;
-use lab::portable::slashed;
-use lab::skeleton::{self, Sources};
-use lab::{modules, style};
+use lab_base::error::Error;
+use lab_base::portable::slashed;
+use lab_base::style;
 use lab_core::source::backup;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::{self, lock_file};
 use lab_core::workbook::manifest::{Lab, Stage};
+use lab_source::modules;
+use lab_source::skeleton::{self, Sources};
 use std::collections::BTreeSet;
 use std::fs;
 
 const STARTER_CODE: &str = "the starter code";
 
-pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
-    let args = match args {
-        args::Reset::Manifest(lab) => return restore_manifest(workbook, workbook.lab(lab)?),
-        args::Reset::Code(args) => args,
-    };
+pub fn reset(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     let Some(part) = Part::select(workbook, args)? else {
         return Ok(());
     };
@@ -169,7 +166,7 @@ fn reset_whole_files(
 }
 
 /// Restores the lab's generated files, such as `Cargo.toml`, and leaves its code alone.
-fn restore_manifest(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
+pub fn restore_manifest(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     let name = &lab.name;
     for file in generated::for_learner(workbook, lab)? {
         let (relative_path, _) = &file;

@@ -1,15 +1,15 @@
-//! `cargo lab route` shows or switches a lab's route. [`lab::route`] has the design.
+//! `cargo lab route` shows or switches a lab's route. [`lab_source::route`] has the design.
 
 use crate::{args, list};
-use lab::error::Error;
-use lab::modules::LIBRARY;
-use lab::route::Route;
-use lab::skeleton;
+use lab_base::error::Error;
 use lab_core::report::readable::print_wrapped;
 use lab_core::short::LEAVE;
 use lab_core::source::learner_sources;
 use lab_core::workbook::manifest::{Lab, WHOLE_INTRODUCTION};
 use lab_core::workbook::{Workbook, results, standing};
+use lab_source::modules::LIBRARY;
+use lab_source::route::Route;
+use lab_source::skeleton;
 use std::fs;
 use std::path::{Path, PathBuf};
 

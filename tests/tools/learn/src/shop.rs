@@ -5,9 +5,10 @@
 
 use crate::short::{self, ending};
 use crate::{args, exercises};
-use lab::error::Error;
-use lab::machine::advice_after_build;
-use lab_core::build::{build_folder, cargo};
+use lab_base::build_folder;
+use lab_base::error::Error;
+use lab_base::machine::advice_after_build;
+use lab_core::build::cargo;
 use lab_core::report::readable::print_wrapped;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, standing};

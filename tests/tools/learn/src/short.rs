@@ -14,11 +14,9 @@ pub mod texts;
 use crate::test_run::{self, Selection};
 use crate::untested::{Untested, has_no_todo};
 use crate::{args, list, part};
-use lab::error::Error;
-use lab::portable::slashed;
-use lab::route::Route;
-use lab::skeleton::{self, Sources};
-use lab::{notes, style};
+use lab_base::error::Error;
+use lab_base::portable::slashed;
+use lab_base::{notes, style};
 use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::testing::Settings;
@@ -28,6 +26,8 @@ use lab_core::source::{backup, learner_sources};
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, results, standing};
+use lab_source::route::Route;
+use lab_source::skeleton::{self, Sources};
 use std::sync::atomic::AtomicBool;
 
 const QUESTION: &str = "In the short course, you write the key functions of all six patterns in \

@@ -5,14 +5,14 @@ use crate::args;
 use crate::part::change::Change;
 use crate::part::reference::{self, Reference};
 use crate::part::{Part, confirm};
-use lab::error::Error;
-use lab::portable::slashed;
-use lab::route::Route;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::portable::slashed;
+use lab_base::style;
 use lab_core::report::readable::print_wrapped;
 use lab_core::source::{backup, learner_sources};
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{Workbook, standing};
+use lab_source::route::Route;
 use std::collections::BTreeSet;
 
 const QUESTION: &str = "We'll save a copy in .lab/backup. Replace your code?";

@@ -4,7 +4,7 @@ mod input;
 
 pub use input::Input;
 
-use lab::style;
+use lab_base::style;
 use lab_core::console::{self, InputMode};
 use std::sync::mpsc::Sender;
 use std::thread;

@@ -4,8 +4,7 @@ use crate::test_run::{self, Selection, select};
 use crate::{
     after_challenge, args, common_mistakes, explore, longer_search, own_tests, ticker, unit_tests,
 };
-use lab::error::Error;
-use lab::skeleton;
+use lab_base::error::Error;
 use lab_core::build::crates;
 use lab_core::report::learner_tests;
 use lab_core::report::readable::print_wrapped;
@@ -14,6 +13,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::{StageResult, Verdict};
+use lab_source::skeleton;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 

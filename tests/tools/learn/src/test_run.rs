@@ -4,18 +4,17 @@
 
 use crate::opening;
 use crate::part::finished;
-use lab::error::Error;
-use lab::route::Route;
-use lab::spelling::suggestion;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::build::cargo::Built;
-use lab_core::build::{crates, freshness};
+use lab_core::build::crates;
 use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::regressions;
 use lab_core::run::testing::{self, Settings, Side};
 use lab_core::run::trace;
 use lab_core::source::rules::Violations;
+use lab_core::text::spelling::suggestion;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage, Test};
 use lab_core::workbook::progress::Progress;
@@ -23,6 +22,7 @@ use lab_core::workbook::results;
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::{StageResult, TestResult};
+use lab_source::route::Route;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The tests to run: all those in `stages`, or only the one named `test`.
@@ -124,7 +124,7 @@ pub fn run(
     let lab = selection.lab;
     workbook.require_lib(&lab.name)?;
     let package = testing::package(workbook, lab, Side::Learner);
-    let code_hash = freshness::content_hash(&package.parts);
+    let code_hash = package.code_hash();
 
     let mut settings = settings.clone();
     settings.on_first_failure = Some(screen::print_first_failure);

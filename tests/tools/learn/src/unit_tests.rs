@@ -1,8 +1,8 @@
 //! Runs the unit tests that a learner has written in a lab's `src`, as part of
 //! `cargo lab test --mine`. They don't earn points.
 
-use lab::error::Error;
-use lab::{rust_text, style};
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::build::cargo::{self, UNIT_TESTS};
 use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
@@ -11,6 +11,7 @@ use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::Verdict;
+use lab_source::rust_text;
 use std::sync::atomic::AtomicBool;
 
 /// Runs the tests and prints their results. Returns false if they don't compile, or if one fails

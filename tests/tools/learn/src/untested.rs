@@ -3,12 +3,12 @@
 //! Git brings their code along, but not their progress. The sign is a stage that has never been
 //! tested here, even though the `todo!`s of its starter code are gone.
 
-use lab::route::Route;
-use lab::skeleton;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::progress::{Progress, StageId};
 use lab_core::workbook::standing;
+use lab_source::route::Route;
+use lab_source::skeleton;
 use std::fs;
 use std::path::Path;
 

@@ -1,7 +1,7 @@
 //! Detects saved files by polling their sizes and modification times. A lab has few files, and
 //! polling doesn't need any support from the file system.
 
-use lab::stamp::{self, Stamp};
+use lab_base::stamp::{self, Stamp};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;

@@ -1,7 +1,7 @@
 //! Finds links, HTML and includes in a page, parsing its Markdown the way mdBook does. All offsets
 //! and ranges are in bytes.
 
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::checksums;
 use percent_encoding::percent_decode_str;
 use pulldown_cmark::{CodeBlockKind, Options, Parser};

@@ -58,14 +58,14 @@ pub fn solution_sections(page: &str) -> impl Iterator<Item = Range<usize>> {
 /// Returns the byte range of each `{{#solution …}}` directive, which shows code from a reference
 /// solution. The range doesn't include the line ending.
 pub fn solution_directives(page: &str) -> impl Iterator<Item = Range<usize>> {
-    lab::fences::lines(page)
+    lab_base::fences::lines(page)
         .filter(|(_, line)| line.starts_with("{{#solution "))
         .map(|(range, line)| range.start..range.start + line.trim_end().len())
 }
 
 fn has_solution_summary(section: &str) -> bool {
     let section = section.to_lowercase().replace("&nbsp;", " ");
-    let summary = lab::html::strip(section.split("</summary").next().unwrap_or_default());
+    let summary = lab_base::html::strip(section.split("</summary").next().unwrap_or_default());
     let words: Vec<&str> = summary
         .split(|c: char| !c.is_alphabetic())
         .filter(|word| !word.is_empty())

@@ -6,8 +6,9 @@
 
 use crate::markdown::{self, Event, Tag};
 use crate::marks;
-use lab::error::Error;
-use lab::{fences, skeleton};
+use lab_base::error::Error;
+use lab_base::fences;
+use lab_source::skeleton;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::Path;

@@ -5,6 +5,7 @@
 //! localhost, so servers should check [`Request::has_local_host`] and
 //! [`Request::is_same_origin_post`].
 
+use percent_encoding::percent_decode_str;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
@@ -14,8 +15,7 @@ pub const SCRIPT: &str = "text/javascript; charset=utf-8";
 pub const STYLE: &str = "text/css; charset=utf-8";
 pub const JSON: &str = "application/json";
 
-/// The blank line between the headers and the body.
-const END_OF_HEAD: &[u8] = b"\r\n\r\n";
+const MAX_HEADERS: usize = 100;
 /// The size limit for the request line and the headers.
 const MAX_HEAD_BYTES: usize = 16 * 1024;
 /// The size limit for a body. A path in the explorer can have a few hundred steps.
@@ -52,12 +52,9 @@ impl Request {
         let _ = stream.set_write_timeout(Some(IO_TIMEOUT));
 
         let mut buffer = Vec::new();
-        let head_len = loop {
-            if let Some(offset) = buffer
-                .windows(END_OF_HEAD.len())
-                .position(|bytes| bytes == END_OF_HEAD)
-            {
-                break offset;
+        let (mut request, body_len) = loop {
+            if let Some(parsed) = Self::parse(&buffer).map_err(bad_request)? {
+                break parsed;
             }
             if !read_more(stream, &mut buffer) {
                 return Err(bad_request("the request was cut off"));
@@ -67,19 +64,10 @@ impl Request {
             }
         };
 
-        let head = std::str::from_utf8(&buffer[..head_len])
-            .map_err(|_| bad_request("the request is not text"))?;
-        let mut request =
-            Self::parse(head).ok_or_else(|| bad_request("this is not an HTTP request"))?;
-        let body_len: usize = header(head, "content-length")
-            .map_or(Ok(0), str::parse)
-            .map_err(|_| bad_request("the body's length is not a number"))?;
         if body_len > MAX_BODY_BYTES {
             return Err(Response::text(413, "the body is too long"));
         }
 
-        // Part of the body may have arrived together with the headers.
-        request.body = buffer[head_len + END_OF_HEAD.len()..].to_vec();
         while request.body.len() < body_len {
             if !read_more(stream, &mut request.body) {
                 return Err(bad_request("the body was cut off"));
@@ -89,23 +77,43 @@ impl Request {
         Ok(request)
     }
 
-    /// Parses the request line and the headers, and leaves the body empty.
-    fn parse(head: &str) -> Option<Self> {
-        let mut request_line = head.lines().next()?.split(' ');
-        let method = request_line.next()?;
-        let target = request_line.next()?;
-        let version = request_line.next()?;
-        if !version.starts_with("HTTP/1.") || !target.starts_with('/') {
-            return None;
-        }
+    /// Returns the request at the start of `bytes` and its body's full length, or `None` if its
+    /// headers aren't complete. The request has as much of the body as has arrived.
+    fn parse(bytes: &[u8]) -> Result<Option<(Self, usize)>, &'static str> {
+        let mut headers = [httparse::EMPTY_HEADER; MAX_HEADERS];
+        let mut head = httparse::Request::new(&mut headers);
+        let status = head
+            .parse(bytes)
+            .map_err(|_| "this is not an HTTP request")?;
+        let httparse::Status::Complete(head_len) = status else {
+            return Ok(None);
+        };
+        let header = |name: &str| {
+            let header = head
+                .headers
+                .iter()
+                .find(|header| header.name.eq_ignore_ascii_case(name))?;
+            Some(String::from_utf8_lossy(header.value).into_owned())
+        };
 
-        Some(Self {
-            method: method.to_owned(),
-            path: percent_decode(target.split(['?', '#']).next()?)?,
-            host: header(head, "host").unwrap_or_default().to_owned(),
-            origin: header(head, "origin").map(str::to_owned),
-            body: Vec::new(),
-        })
+        let target = head.path.and_then(|target| target.split(['?', '#']).next());
+        let path = percent_decode_str(target.unwrap_or_default())
+            .decode_utf8()
+            .ok()
+            .filter(|path| path.starts_with('/') && !path.contains('\0'))
+            .ok_or("the path is not valid")?;
+        let body_len = header("content-length")
+            .map_or(Ok(0), |length| length.parse())
+            .map_err(|_| "the body's length is not a number")?;
+
+        let request = Self {
+            method: head.method.unwrap_or_default().to_owned(),
+            path: path.into_owned(),
+            host: header("host").unwrap_or_default(),
+            origin: header("origin"),
+            body: bytes[head_len..].to_vec(),
+        };
+        Ok(Some((request, body_len)))
     }
 
     /// Returns true if the `Host` header names this machine. Any port is fine, since a tunnel can
@@ -130,32 +138,6 @@ fn read_more(mut stream: &TcpStream, buffer: &mut Vec<u8>) -> bool {
     let len = stream.read(&mut chunk).unwrap_or(0);
     buffer.extend_from_slice(&chunk[..len]);
     len > 0
-}
-
-fn header<'h>(head: &'h str, name: &str) -> Option<&'h str> {
-    head.lines().skip(1).find_map(|line| {
-        let (key, value) = line.split_once(':')?;
-        key.eq_ignore_ascii_case(name).then(|| value.trim())
-    })
-}
-
-/// Decodes `%XX` escapes. Returns `None` if one is malformed, or if the result isn't UTF-8 or
-/// contains a NUL.
-fn percent_decode(text: &str) -> Option<String> {
-    let mut decoded = Vec::with_capacity(text.len());
-    let mut bytes = text.bytes();
-    while let Some(byte) = bytes.next() {
-        if byte == b'%' {
-            let high = char::from(bytes.next()?).to_digit(16)?;
-            let low = char::from(bytes.next()?).to_digit(16)?;
-            decoded.push(u8::try_from(high * 16 + low).ok()?);
-        } else {
-            decoded.push(byte);
-        }
-    }
-    String::from_utf8(decoded)
-        .ok()
-        .filter(|path| !path.contains('\0'))
 }
 
 impl Response {
@@ -220,7 +202,8 @@ mod tests {
     use super::*;
 
     fn parse_request(lines: &str) -> Request {
-        Request::parse(lines).expect("it is a request")
+        let parsed = Request::parse(format!("{lines}\r\n\r\n").as_bytes());
+        parsed.unwrap().expect("the request is complete").0
     }
 
     #[test]
@@ -264,9 +247,10 @@ mod tests {
             parse_request("GET /a%20b/%2e%2e?x=1 HTTP/1.1").path,
             "/a b/.."
         );
-        for bad in ["/%", "/%zz", "/%00", "/%ff"] {
+        assert_eq!(parse_request("GET /%2525/%zz HTTP/1.1").path, "/%25/%zz");
+        for bad in ["/%00", "/%ff", "book.example:80"] {
             assert!(
-                Request::parse(&format!("GET {bad} HTTP/1.1")).is_none(),
+                Request::parse(format!("GET {bad} HTTP/1.1\r\n\r\n").as_bytes()).is_err(),
                 "{bad}"
             );
         }

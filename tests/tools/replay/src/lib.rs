@@ -10,7 +10,5 @@ pub mod http;
 #[cfg(feature = "own-system")]
 pub mod own_system;
 pub mod page;
-#[path = "../../lab/src/stamp.rs"]
-pub mod stamp;
 
 pub use lab_debugger::Trace;

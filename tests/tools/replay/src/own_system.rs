@@ -3,33 +3,19 @@
 //! It runs the crate's tests until one fails, and reruns that one to record a detailed trace. It
 //! then prints the run, or serves the replay page for it.
 
-#[path = "../../lab/src/browser.rs"]
-mod browser;
 mod cargo_tests;
 
 use crate::http::{HTML, Request, Response, SCRIPT, STYLE};
 use crate::page::{self, BODY, ReplayPage, Task, Tests};
-use crate::stamp;
 use cargo_tests::CargoTests;
+use clap::Parser;
+use lab_base::{browser, stamp};
 use lab_debugger::{Selection, Story};
-use lexopt::prelude::*;
 use std::error::Error;
 use std::io::{self, Write};
 use std::net::TcpListener;
 use std::process::ExitCode;
 use std::thread;
-
-const USAGE: &str = "usage: cargo replay [TEST] [OPTIONS]
-
-Runs the tests, or those whose name contains TEST, and opens the first failure in the browser.
-An ignored test runs only if TEST is its full name.
-
-  --text        print the run instead of serving a page
-  --whole       the same, with every step
-  --only TEXT   the same, with only the steps that mention TEXT
-  --features F  test with these features of the crate
-  --port N      the page's port (default: any free one)
-  --no-open     print the page's address, but don't open a browser";
 
 /// The page needs these files from the book. They're embedded because there's no book to serve
 /// them.
@@ -51,55 +37,51 @@ pub fn main() -> ExitCode {
     })
 }
 
-#[derive(Default)]
+/// Runs the tests, and opens the first failure in the browser.
+#[derive(Parser)]
+#[command(bin_name = "cargo replay", args_override_self = true)]
 struct Args {
-    test_filter: String,
+    /// Only the tests whose name contains this. An ignored test needs its full name
+    test: Option<String>,
+    /// Print the run instead of serving a page
+    #[arg(long)]
+    text: bool,
+    /// Print the run with every step
+    #[arg(long)]
+    whole: bool,
+    /// Print only the steps that mention TEXT
+    #[arg(long, value_name = "TEXT")]
+    only: Option<String>,
+    /// Test with these features of the crate
+    #[arg(long, short = 'F')]
     features: Vec<String>,
-    /// The steps to print, or `None` to serve the page instead.
-    print: Option<Selection>,
-    /// 0 means any free port.
-    port: u16,
+    /// The page's port (default: any free one)
+    #[arg(long, value_name = "N")]
+    port: Option<u16>,
+    /// Print the page's address, but don't open a browser
+    #[arg(long)]
     no_open: bool,
 }
 
-/// Parses the command line. Returns `None` if it asks for help.
-fn parse_args() -> Result<Option<Args>, Box<dyn Error>> {
-    let mut args = Args::default();
-    let mut parser = lexopt::Parser::from_env();
-    while let Some(arg) = parser.next()? {
-        match arg {
-            Long("text") => _ = args.print.get_or_insert_default(),
-            Long("whole") => args.print.get_or_insert_default().whole = true,
-            Long("only") => args.print.get_or_insert_default().only = parser.value()?.string()?,
-            Long("features") | Short('F') => args.features.push(parser.value()?.string()?),
-            Long("port") => args.port = parser.value()?.parse()?,
-            Long("no-open") => args.no_open = true,
-            Long("help") | Short('h') => return Ok(None),
-            Value(name) if args.test_filter.is_empty() => args.test_filter = name.string()?,
-            _ => return Err(format!("{}\n\n{USAGE}", arg.unexpected()).into()),
-        }
-    }
-    Ok(Some(args))
-}
-
 fn run() -> Result<ExitCode, Box<dyn Error>> {
-    let Some(args) = parse_args()? else {
-        println!("{USAGE}");
-        return Ok(ExitCode::SUCCESS);
-    };
-
+    let args = Args::parse();
     let tests = CargoTests::new(args.features)?;
     eprintln!("Running the tests …");
-    if !tests.find_failure(&args.test_filter)? {
+    if !tests.find_failure(&args.test.unwrap_or_default())? {
         println!("No tests failed, so there's nothing to replay.");
         return Ok(ExitCode::SUCCESS);
     }
     tests.run(Task::Newest)?;
 
-    match args.print {
-        Some(selection) => print_story(&tests, &selection),
-        None => serve(&tests, args.port, !args.no_open),
+    if !args.text && !args.whole && args.only.is_none() {
+        return serve(&tests, args.port.unwrap_or(0), !args.no_open);
     }
+    let selection = Selection {
+        whole: args.whole,
+        only: args.only.unwrap_or_default(),
+        ..Selection::default()
+    };
+    print_story(&tests, &selection)
 }
 
 /// Prints the failed run. A closed pipe, as with `| head`, isn't an error.

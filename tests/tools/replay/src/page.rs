@@ -13,7 +13,7 @@
 //! If that fails, the response is `{"error": "…"}`, still with status 200.
 
 use crate::http::{JSON, Request, Response, SCRIPT, STYLE};
-use crate::stamp::{self, Stamp};
+use lab_base::stamp::{self, Stamp};
 use lab_debugger::{Description, Run, Selection, Story, Trace, TraceFile, states};
 use serde::Deserialize;
 use serde_json::{Value, json};

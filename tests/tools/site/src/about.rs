@@ -4,11 +4,11 @@
 //! Each puzzle is a TOML file. `Puzzle` in `tests/live/src/protocol.rs` describes its fields.
 
 use crate::live_program::Program;
-use lab::error::Error;
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
 use lab_core::build::schemata;
 use lab_core::workbook::manifest::{self, Lab};
 use lab_core::workbook::{Workbook, bugs, checksums};
+use lab_source::skeleton::{self, Sources};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
@@ -33,7 +33,7 @@ pub fn read(workbook: &Workbook, lab: &Lab) -> Result<(Sources, Value), Error> {
     let graded = workbook.graded_folder(&lab.name);
     let reference = skeleton::read_sources(&workbook.solution_folder(&lab.name))?;
     // In a handout, the bugs' pages don't have their diffs.
-    let bugs = if lab::root::is_handed_out(&workbook.root) {
+    let bugs = if lab_base::root::is_handed_out(&workbook.root) {
         Vec::new()
     } else {
         bugs::read_bugs(&graded, lab)?

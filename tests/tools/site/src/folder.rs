@@ -1,9 +1,9 @@
 //! Writes a site into the directory that the user chose, and leaves their own files there, such as
 //! `CNAME` or `.git`. The only files that we ever remove are those of a site that we wrote earlier.
 
-use lab::archive::{self, Files};
-use lab::command_line::resolved;
-use lab::error::Error;
+use lab_base::error::Error;
+use lab_base::portable::resolved;
+use lab_source::contents::{self, Files};
 use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
@@ -82,13 +82,13 @@ impl SiteDir {
     }
 }
 
-/// Reads the files in `dir`. Its entries are passed by name, because [`archive::read_paths`] would
+/// Reads the files in `dir`. Its entries are passed by name, because [`contents::read_paths`] would
 /// otherwise skip hidden ones such as `.nojekyll`.
 fn read_site(dir: &Path) -> io::Result<Files> {
     let names = fs::read_dir(dir)?
         .map(|entry| Ok(entry?.file_name().display().to_string()))
         .collect::<io::Result<Vec<_>>>()?;
-    archive::read_paths(dir, &names.iter().map(String::as_str).collect::<Vec<_>>())
+    contents::read_paths(dir, &names.iter().map(String::as_str).collect::<Vec<_>>())
 }
 
 #[cfg(test)]

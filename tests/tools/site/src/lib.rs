@@ -9,6 +9,9 @@
 //! `workspace` generates their sources, and `programs` compiles them. `yours` runs the learner's
 //! code in place of the reference.
 
+// Only the runner's own programs use this library.
+#![allow(missing_docs)]
+
 mod about;
 mod folder;
 mod live_program;
@@ -17,36 +20,42 @@ mod site;
 mod workspace;
 mod yours;
 
-use lab::command_line::CommandLine;
-use lab::error::{Error, GOOD, code};
+use lab_base::error::{Error, GOOD, code};
 use lab_core::names;
 use lab_core::workbook::Workbook;
 use live_program::Program;
 use programs::Platform;
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::Command;
 
+#[derive(clap::Parser)]
+pub enum CommandLine {
+    Site {
+        /// Where to write the site
+        folder: PathBuf,
+        /// Build the interactive diagrams from this full workbook. They contain the compiled
+        /// reference solution, so a handout's site leaves them out by default
+        #[arg(long, value_name = "FOLDER")]
+        references: Option<PathBuf>,
+    },
+    Live {
+        lab: String,
+        /// `cargo lab live LAB help` lists the words
+        words: Vec<String>,
+    },
+}
+
 /// Runs `cargo lab site` or `cargo lab live`, and returns its exit code.
-pub fn run(line: &CommandLine) -> Result<u8, Error> {
+pub fn run(arguments: &[OsString]) -> Result<u8, Error> {
+    let line = lab_core::program::parse(arguments);
     let workbook = Workbook::open()?;
-    let first_arg = |what: &str| {
-        let title = line.command.title();
-        let missing = || Error::Usage(format!("name the {what}: {title} {}", line.command.words));
-        line.word(0)
-            .filter(|word| !word.is_empty())
-            .ok_or_else(missing)
-    };
-
-    if line.command.name == "live" {
-        let args = line.read(|line| Ok((1..).map_while(|index| line.word(index)).collect()))?;
-        return run_live(&workbook, &first_arg("lab")?, args);
+    match line {
+        CommandLine::Site { folder, references } => {
+            site::write(&workbook, &folder, references.as_deref()).map(|()| GOOD)
+        }
+        CommandLine::Live { lab, words } => run_live(&workbook, &lab, words),
     }
-
-    line.at_most(1)?;
-    let references = line.read(|line| Ok(line.path("references")))?;
-    let dir = PathBuf::from(first_arg("folder")?);
-    site::write(&workbook, &dir, references.as_deref())?;
-    Ok(GOOD)
 }
 
 /// Builds the lab's live program for this machine, and runs it with `args`. The single argument

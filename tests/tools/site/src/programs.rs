@@ -3,9 +3,9 @@
 
 use crate::live_program::Program;
 use crate::workspace;
-use lab::error::Error;
-use lab::machine::advice_after_build;
-use lab::{build_folder, cargo};
+use lab_base::error::Error;
+use lab_base::machine::advice_after_build;
+use lab_base::{build_folder, cargo};
 use lab_core::build::cargo::{allowing_warnings, executables};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
@@ -71,10 +71,9 @@ pub fn build(
     let dir = build_folder::for_book(&workbook.root);
     let _lock = build_folder::lock(&dir, &AtomicBool::new(false))?;
     build_folder::claim(&build_folder::for_workbook(&workbook.root), &workbook.root);
-    let sources = dir.join("live");
-    workspace::write(workbook, programs, &sources)?;
 
-    let command = build_command(&workbook.root, &sources, &dir, platform);
+    let mut command = build_command(&workbook.root, &dir, platform);
+    workspace::for_programs(workbook, programs)?.write(&dir.join("live"), &mut command)?;
     let mut built = compile(command, &workbook.root)?;
     programs
         .iter()
@@ -91,12 +90,10 @@ pub fn build(
         .collect()
 }
 
-/// Returns the `cargo build` that compiles the workspace in `sources` into `build_dir`.
-fn build_command(root: &Path, sources: &Path, build_dir: &Path, platform: Platform) -> Command {
+/// Returns the `cargo build` that compiles the live programs into `build_dir`.
+fn build_command(root: &Path, build_dir: &Path, platform: Platform) -> Command {
     let mut command = allowing_warnings();
-    command
-        .args(["build", "--bins", "--manifest-path"])
-        .arg(sources.join("Cargo.toml"));
+    command.args(["build", "--bins"]);
 
     if platform == Platform::Wasm {
         command

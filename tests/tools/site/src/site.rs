@@ -4,8 +4,8 @@
 use crate::folder::SiteDir;
 use crate::live_program::Program;
 use crate::programs::{self, Platform};
-use lab::error::Error;
-use lab::{build_folder, root, style};
+use lab_base::error::Error;
+use lab_base::{build_folder, root, style};
 use lab_core::build::cargo;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;

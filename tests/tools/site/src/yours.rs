@@ -11,15 +11,15 @@
 mod functions;
 mod program;
 
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
+use lab_core::build::lab_copy::LearnerFiles;
 use lab_core::build::paths;
 use lab_core::exec::capture::{self, ProcessOutput};
 use lab_core::exec::process::End;
 use lab_core::limits::Limits;
 use lab_core::run::channel;
 use lab_core::run::evidence::TestDir;
-use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use program::{Content, Program};
@@ -48,10 +48,13 @@ pub fn serve(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
             Content::Scenes
         };
 
-        let sources = learner_sources::with_unused_texts(&workbook.lab_folder(&lab.name));
+        let sources = LearnerFiles::read(&workbook.lab_folder(&lab.name));
         let built = match builds.remove(&content) {
             Some((built_from, built)) if built_from == sources => built,
-            _ => program::build(workbook, lab, content, &sources)?,
+            _ => match &sources {
+                Ok(files) => program::build(workbook, lab, content, files)?,
+                Err(reason) => Err(reason.clone()),
+            },
         };
 
         let response = match &built {

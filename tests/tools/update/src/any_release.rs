@@ -1,6 +1,6 @@
 //! Reads the labs of a workbook that may be from an earlier release than this program.
 
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{self, Catalogue, Lab};
 use std::fs;

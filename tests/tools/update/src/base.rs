@@ -6,10 +6,10 @@
 //! old skeleton in `.lab/merge-base`, where it stays until a later one merges the lab.
 
 use crate::plan::{Plan, Step};
-use lab::archive::{self, File, Files};
-use lab::error::Error;
-use lab::skeleton;
+use lab_base::error::Error;
 use lab_core::workbook::merge_base;
+use lab_source::contents::{self, File, Files};
+use lab_source::skeleton;
 use std::path::Path;
 
 /// Returns the base's files, keyed by their paths relative to the lab's directory.
@@ -33,7 +33,7 @@ pub fn read(root: &Path, lab: &str) -> Result<Files, Error> {
 fn read_saved(root: &Path, lab: &str) -> Result<Files, Error> {
     let prefix = merge_base::dir(lab);
     let dir = prefix.trim_end_matches('/');
-    let files = archive::read_paths(root, &[dir]).map_err(Error::file("read", &root.join(dir)))?;
+    let files = contents::read_paths(root, &[dir]).map_err(Error::file("read", &root.join(dir)))?;
     Ok(files
         .into_iter()
         .filter_map(|(path, file)| Some((path.strip_prefix(&prefix)?.to_string(), file)))

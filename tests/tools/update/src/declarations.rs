@@ -4,7 +4,7 @@
 //! learner changed `use a::B;` to `use a::{B, E};`, and the release changed it to `use a::{B, C};`,
 //! the result is `use a::{B, C}; use a::E;`.
 
-use lab::rust_text::words;
+use lab_source::rust_text::words;
 use std::collections::BTreeSet;
 
 /// Returns `new` plus the declarations that `yours` adds to `base`, or `None` if any of the three

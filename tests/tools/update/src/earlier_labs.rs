@@ -6,16 +6,16 @@
 
 use crate::manifests::{self, LOCK_FILE};
 use crate::plan::{self, Action, Plan};
-use lab::archive::{self, File, Files};
-use lab::bundle::Release;
-use lab::error::Error;
-use lab::file_list::{self, Hashes};
+use lab_base::error::Error;
 use lab_core::hunt;
 use lab_core::workbook::LAB_PARENT_DIRS;
 use lab_core::workbook::assignments::Assignments;
 use lab_core::workbook::checksums::{self, version::Version};
-use lab_core::workbook::generated::{self, contents};
+use lab_core::workbook::generated;
 use lab_core::workbook::manifest;
+use lab_source::bundle::Release;
+use lab_source::contents::{self, File, Files};
+use lab_source::file_list::{self, Hashes};
 use std::collections::BTreeSet;
 use std::path::Path;
 use toml::Table;
@@ -86,7 +86,7 @@ fn hunt_dirs_to_keep(
                 dirs.push(dir);
             } else {
                 // The old reference may not work with the new tests.
-                lab::notes::say(&format!(
+                lab_base::notes::say(&format!(
                     "this handout updates `{lab}` but doesn't include its hunts: ask your \
                      instructor for them. Your code is still in {}",
                     hunt::CODE
@@ -171,7 +171,7 @@ fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<H
         let file = root.join(path);
         files.insert(
             path.clone(),
-            archive::read_file(&file).map_err(Error::file("read", &file))?,
+            contents::read_file(&file).map_err(Error::file("read", &file))?,
         );
     }
 
@@ -190,7 +190,7 @@ fn merge_indexes(root: &Path, files: &mut Files) -> Result<(), Error> {
         manifests::merge_workspace(path, old, new, &member_exists, &inherited)
     })?;
     merge_file(root, files, LOCK_FILE, manifests::merge_lock_file)?;
-    merge_file(root, files, contents::FILE, |_, old, new| {
+    merge_file(root, files, generated::contents::FILE, |_, old, new| {
         Ok(merge_contents(old, new, &|page| {
             has(format!("book/src/{page}"))
         }))

@@ -9,12 +9,12 @@ use crate::lent_code;
 use crate::merge::{Conflict, merge};
 use crate::originals::Originals;
 use crate::plan::{self, Plan, Step, same_contents};
-use lab::archive::{self, File, Files};
-use lab::bundle::Release;
-use lab::error::Error;
-use lab::file_list::GENERATED;
-use lab::modules::LIBRARY;
-use lab::route::Route;
+use lab_base::error::Error;
+use lab_source::bundle::Release;
+use lab_source::contents::{self, File, Files};
+use lab_source::file_list::GENERATED;
+use lab_source::modules::LIBRARY;
+use lab_source::route::Route;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -41,7 +41,7 @@ pub fn plan(
     }
 
     let yours =
-        archive::read_paths(root, &[&dir]).map_err(Error::file("read", &root.join(&dir)))?;
+        contents::read_paths(root, &[&dir]).map_err(Error::file("read", &root.join(&dir)))?;
     let mut planner = LabPlanner {
         root,
         release,

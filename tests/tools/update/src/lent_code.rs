@@ -7,15 +7,15 @@
 //! dropped ones.
 
 use crate::plan::{Plan, Step};
-use lab::archive::{File, Files};
-use lab::bundle::Release;
-use lab::error::Error;
-use lab::modules;
-use lab::portable::slashed;
-use lab::skeleton::Sources;
+use lab_base::error::Error;
+use lab_base::portable::slashed;
 use lab_core::short;
 use lab_core::short::lending::{self, Originals};
 use lab_core::workbook::manifest::{self, Lab};
+use lab_source::bundle::Release;
+use lab_source::contents::{File, Files};
+use lab_source::modules;
+use lab_source::skeleton::Sources;
 use std::path::{Path, PathBuf};
 
 /// Adds those changes to `plan`, the result of the merge. Does nothing if the lab has no tasks that

@@ -29,36 +29,37 @@ mod points;
 mod record;
 mod short_steps;
 
-use lab::bundle::{self, Release};
-use lab::command_line::CommandLine;
-use lab::error::Error;
-use lab::root;
-use lab::style::{self, Color, paint};
+use lab_base::error::Error;
+use lab_base::root;
+use lab_base::style::{self, Color, paint};
 use lab_core::workbook::checksums::{self, version::Version};
 use lab_core::workbook::generated::lock_file;
 use lab_core::workbook::{assignments::Assignments, manifest};
+use lab_source::bundle::{self, Release};
 use plan::{Action, Plan};
 use record::{Direction, Records};
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+#[derive(clap::Parser)]
+enum CommandLine {
+    Update(Args),
+}
+
+#[derive(clap::Args)]
 struct Args {
+    /// From a clone, the older workbook's directory. An installed `lab` updates the one you're in
+    #[arg(value_name = "FOLDER")]
     dir: Option<PathBuf>,
+    /// Undo the last update
+    #[arg(long)]
     undo: bool,
 }
 
-impl Args {
-    fn parse(line: &CommandLine) -> Result<Args, Error> {
-        line.at_most(1)?;
-        Ok(Args {
-            dir: line.word(0).map(PathBuf::from),
-            undo: line.flag("undo"),
-        })
-    }
-}
-
 /// Runs `update`, and returns its exit code.
-pub fn run(line: &CommandLine) -> Result<u8, Error> {
-    update(&line.read(Args::parse)?).map(|()| lab::error::GOOD)
+pub fn run(arguments: &[OsString]) -> Result<u8, Error> {
+    let CommandLine::Update(args) = lab_core::program::parse(arguments);
+    update(&args).map(|()| lab_base::error::GOOD)
 }
 
 fn update(args: &Args) -> Result<(), Error> {
@@ -97,7 +98,7 @@ fn update(args: &Args) -> Result<(), Error> {
             && plan.contains_key(manifests::LOCK_FILE)
             && lock_file::resolve(&root).is_err()
         {
-            lab::notes::say(
+            lab_base::notes::say(
                 "cargo couldn't check Cargo.lock offline, so it will do that the next time it runs",
             );
         }
@@ -205,7 +206,7 @@ fn undo(root: &Path, records: &Records) -> Result<(), Error> {
 }
 
 fn relative_path(root: &Path, dir: &Path) -> String {
-    lab::portable::slashed(dir.strip_prefix(root).unwrap_or(dir))
+    lab_base::portable::slashed(dir.strip_prefix(root).unwrap_or(dir))
 }
 
 /// Prints each file that has a note for the learner. The files that they only may have changed are

@@ -4,7 +4,7 @@
 //!
 //! Where the two disagree, the new handout wins. The `path` arguments are only used in errors.
 
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::manifest::parse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

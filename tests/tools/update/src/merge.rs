@@ -7,9 +7,9 @@
 
 use crate::declarations;
 use diffy::{ConflictStyle, IncompleteHunkStyle, MergeOptions};
-use lab::rust_text::{next_body, tokens, words};
-use lab::skeleton;
 use lab_core::text::function_path;
+use lab_source::rust_text::{next_body, tokens, words};
+use lab_source::skeleton;
 use std::collections::BTreeMap;
 use std::ops::Range;
 

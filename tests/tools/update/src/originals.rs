@@ -5,12 +5,12 @@
 //! backup.
 
 use crate::plan::Step;
-use lab::archive::{self, File};
-use lab::bundle::Release;
-use lab::error::Error;
-use lab::file_list::Hashes;
+use lab_base::error::Error;
 use lab_core::workbook::checksums::skeletons::Skeletons;
 use lab_core::workbook::checksums::{self, LAST_RELEASE, LIST, hash_of, is_hash_of};
+use lab_source::bundle::Release;
+use lab_source::contents::{self, File};
+use lab_source::file_list::Hashes;
 use std::path::Path;
 
 // Notes for the learner about a file that's replaced or removed.
@@ -55,7 +55,7 @@ impl Originals {
         let is_expected_to_differ = path == LIST || Path::new(path).ends_with("Cargo.lock");
         if is_expected_to_differ || self.is_unmodified(path, old) {
             step
-        } else if archive::EDITOR_SETTINGS.contains(&path) {
+        } else if contents::EDITOR_SETTINGS.contains(&path) {
             Step::keep()
                 .with_note("it may contain your settings. To get ours, delete it and update again")
         } else {

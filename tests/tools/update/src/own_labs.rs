@@ -3,12 +3,12 @@
 
 use crate::any_release;
 use crate::plan::Step;
-use lab::bundle::Release;
-use lab::error::Error;
-use lab::file_list;
+use lab_base::error::Error;
 use lab_core::workbook::generated::contents;
 use lab_core::workbook::manifest::{self, Lab};
 use lab_core::workbook::{LAB_PARENT_DIRS, checksums};
+use lab_source::bundle::Release;
+use lab_source::file_list;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
@@ -42,7 +42,7 @@ impl OwnLabs {
             // An instructor lists their own lab before handing it out, so the list alone can't
             // tell.
             if is_added || is_different_lab(root, &path, &new.bytes)? {
-                lab::notes::say(&format!(
+                lab_base::notes::say(&format!(
                     "keeping your own lab `{name}`, so the release's lab with that name isn't \
                      added. To use ours, create a second workbook with `lab new`"
                 ));

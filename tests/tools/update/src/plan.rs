@@ -1,9 +1,9 @@
 //! A [`Plan`] describes what an update will do to each file. [`crate::planner`] makes one, and
 //! [`crate::record`] carries it out.
 
-use lab::archive::File;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::checksums::hash_of;
+use lab_source::contents::File;
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, ErrorKind};

@@ -5,11 +5,11 @@ use crate::lab_files;
 use crate::originals::Originals;
 use crate::own_labs::OwnLabs;
 use crate::plan::{Plan, Step, read, same_contents};
-use lab::archive::PIN;
-use lab::bundle::Release;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::generated::contents;
 use lab_core::workbook::pin::{self, MINIMUM_RUST, Pin};
+use lab_source::bundle::Release;
+use lab_source::contents::PIN;
 use std::path::Path;
 
 /// Plans the update of the workbook at `root`. Any lab whose name clashes with an instructor's own

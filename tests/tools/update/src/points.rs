@@ -3,12 +3,12 @@
 //! Call [`read`] before the workbook's files change, and pass its result to [`preserve`] afterward.
 
 use crate::any_release::read_workbook;
-use lab::error::Error;
-use lab::route::Route;
+use lab_base::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::points::Points;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::standing;
+use lab_source::route::Route;
 use std::collections::BTreeMap;
 use std::path::Path;
 

@@ -14,11 +14,11 @@
 //! Each file is replaced atomically, so it always has either its old contents or its new ones.
 
 use crate::plan::{Action, Plan, Step, is_missing};
-use lab::archive::{self, File};
-use lab::error::Error;
-use lab::portable;
+use lab_base::error::Error;
+use lab_base::portable;
 use lab_core::source::backup;
 use lab_core::workbook::durable;
+use lab_source::contents::{self, File};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -235,7 +235,7 @@ fn is_lab_file(path: &str) -> bool {
 
 fn read(dir: &Path, path: &str) -> Result<Option<File>, Error> {
     let path = dir.join(path);
-    match archive::read_file(&path) {
+    match contents::read_file(&path) {
         Ok(file) => Ok(Some(file)),
         Err(error) if is_missing(&error) => Ok(None),
         Err(error) => Err(Error::file("read", &path)(error)),

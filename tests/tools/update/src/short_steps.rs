@@ -3,7 +3,7 @@
 //! code are in [`crate::lent_code`].
 
 use crate::any_release;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::short::{self, Step};
 use lab_core::workbook::points::Points;
 use lab_core::workbook::progress::Progress;

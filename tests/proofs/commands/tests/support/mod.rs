@@ -8,11 +8,10 @@ pub mod laptop;
 #[cfg(unix)]
 pub mod seat;
 
-use lab::build_folder;
+use lab_base::build_folder;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
-use std::sync::LazyLock;
 
 pub struct Copy {
     pub root: PathBuf,
@@ -21,11 +20,8 @@ pub struct Copy {
 impl Copy {
     /// A fresh copy, named after the test that wants it.
     pub fn of_the_workbook(name: &str) -> Copy {
-        static BUILT: LazyLock<Copy> = LazyLock::new(Copy::built);
-        let copy = Copy::of(&BUILT.root, name);
-        let [from, to] = [&*BUILT, &copy].map(|of| copy.root.join(of.build_folder()));
-        fs::rename(from, to).unwrap();
-        copy
+        let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/workbook");
+        Copy::of(&fixture, name)
     }
 
     /// A copy of the real labs, for commands that don't compile anything.
@@ -39,27 +35,6 @@ impl Copy {
             copy(&real.join(dir), &root.join(dir));
         }
         Copy { root }
-    }
-
-    /// The fixture, with its simulator compiled. A lab's build cannot be copied: cargo would watch the files of the original.
-    fn built() -> Copy {
-        let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/workbook");
-        // `course.sh` can run the ignored tests at the same time.
-        let runs_ignored = std::env::args().any(|word| word == "--ignored");
-        let copy = Copy::of(
-            &fixture,
-            if runs_ignored {
-                "built_for_ignored"
-            } else {
-                "built"
-            },
-        );
-        let mut cargo = lab::cargo::command();
-        cargo.args(["build", "--quiet", "--package", "sim"]);
-        lab::cargo::build_in(&mut cargo, &copy.root.join(copy.build_folder()));
-        assert!(cargo.current_dir(&copy.root).status().unwrap().success());
-        fs::remove_file(copy.path("Cargo.lock")).unwrap();
-        copy
     }
 
     /// The runner's build folder, which is named after the workbook's place.
@@ -172,7 +147,7 @@ impl Said {
 }
 
 /// The files keep their times, by which cargo knows what it has compiled.
-fn copy(from: &Path, to: &Path) {
+pub fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(from).unwrap() {
         let entry = entry.unwrap();

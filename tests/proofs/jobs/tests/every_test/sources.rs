@@ -2,7 +2,7 @@
 
 use super::Texts;
 use super::selection::Run;
-use lab::rust_text::{line_comments, words};
+use lab_source::rust_text::{line_comments, words};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 

@@ -92,7 +92,7 @@ fn lab_after<'p>(prefix: &str, path: &'p str) -> Option<&'p str> {
 /// Returns a string that changes whenever the learner saves one of the lab's source files.
 fn source_version(root: &Path, lab: &str) -> Value {
     let mut hasher = DefaultHasher::new();
-    lab_replay::stamp::below(vec![root.join("labs").join(lab).join("src")]).hash(&mut hasher);
+    lab_base::stamp::below(vec![root.join("labs").join(lab).join("src")]).hash(&mut hasher);
     hasher.finish().to_string().into()
 }
 

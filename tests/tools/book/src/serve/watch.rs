@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::Site;
 use crate::render;
-use lab_replay::stamp::{self, Stamp};
+use lab_base::stamp::{self, Stamp};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 

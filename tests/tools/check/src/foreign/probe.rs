@@ -8,15 +8,16 @@
 //! steps with the help of those, whereas these are the answer that we score it against, so it must
 //! not see them. They also mark a single match arm, because most steps run `on_message`.
 
-use lab::rust_text::{code_only, functions};
-use lab::skeleton::Sources;
+use lab_core::build::edits::{self, Edit};
+use lab_source::rust_text::{code_only, functions};
+use lab_source::skeleton::Sources;
 
 /// What a probe prints.
 pub const MARK: &str = "~probe";
 
 /// Inserts a probe into each non-`const` function of `changed` that differs from `correct`. Line
 /// numbers stay the same.
-pub fn with_probes(correct: &Sources, mut changed: Sources) -> Sources {
+pub fn with_probes(correct: &Sources, changed: Sources) -> Sources {
     // Only a replay needs the marks, and a search would print millions.
     let probe = format!(
         "{{ static IS_ON: std::sync::OnceLock<bool> = std::sync::OnceLock::new(); if \
@@ -24,31 +25,27 @@ pub fn with_probes(correct: &Sources, mut changed: Sources) -> Sources {
          println!({MARK:?}); }} }}"
     );
 
-    for (path, text) in &mut changed {
-        for offset in probe_offsets(&correct[path], text).into_iter().rev() {
-            text.insert_str(offset, &probe);
-        }
+    let mut probes = Vec::new();
+    for (path, text) in &changed {
+        let offsets = probe_offsets(&correct[path], text).into_iter();
+        probes.extend(offsets.map(|offset| Edit::insert(path, offset, &probe)));
     }
-    changed
+    edits::apply(changed, &probes)
 }
 
 /// Returns the byte offsets in `changed` at which to insert probes. Each is just inside the
 /// innermost braced match arm around a function's first difference, or else just inside its body.
 fn probe_offsets(correct: &str, changed: &str) -> Vec<usize> {
     let correct = code_only(correct);
-    let changed = code_only(changed);
+    let text = changed;
+    let changed = code_only(text);
     let originals = functions(&correct);
 
     let mut offsets = Vec::new();
     for function in functions(&changed) {
         let code = &changed[function.start..function.end];
-        let is_const = changed[..function.start].trim_end().ends_with("const");
-        let is_unchanged = correct.contains(code);
-        // A `const fn` can't print.
-        if is_const || is_unchanged {
-            continue;
-        }
-        let Some((body, _)) = function.body else {
+        let entry = edits::function_entry(text, function.start);
+        let Some(entry) = entry.filter(|_| !correct.contains(code)) else {
             continue;
         };
 
@@ -58,8 +55,7 @@ fn probe_offsets(correct: &str, changed: &str) -> Vec<usize> {
             .map(|original| common_prefix_len(&correct[original.start..], code))
             .max();
         let change = function.start + unchanged.unwrap_or(0);
-        let brace = enclosing_arm(&changed, body, change).unwrap_or(body);
-        offsets.push(brace + 1);
+        offsets.push(enclosing_arm(&changed, entry, change).map_or(entry, |brace| brace + 1));
     }
     offsets
 }

@@ -6,7 +6,7 @@
 //! number of steps at random.
 
 use super::probe::MARK;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::run::regressions::best_failure;
 use lab_core::run::testing::Settings;
 use lab_core::workbook::verdict::StageResult;

@@ -5,20 +5,23 @@
 //! later change would make it stale.
 
 use super::{check_version, read_releases};
-use lab::command_line::CommandLine;
-use lab::error::Error;
-use lab::{archive, file_list, style};
+use lab_base::error::Error;
+use lab_base::portable;
+use lab_base::style;
 use lab_core::workbook::checksums::version::Version;
 use lab_core::workbook::checksums::{self, LAST_RELEASE, LIST, RELEASES, skeletons};
 use lab_core::workbook::generated::{self, lock_file};
 use lab_core::workbook::{Workbook, durable, git};
+use lab_source::contents::{File, Files};
+use lab_source::{contents, file_list};
+use std::io::{self, Read};
 use std::path::Path;
 
 /// Makes the release. Returns `Ok(false)` without committing anything if the version is
 /// already released or a job fails.
-pub fn run(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
+pub fn run(workbook: &Workbook, version: &str) -> Result<bool, Error> {
     let root = &workbook.root;
-    let version = line.read(parse_version)?;
+    let version = parse_version(version)?;
     let start = require_clean_head(root)?;
     check_can_release(workbook, &version)?;
 
@@ -46,10 +49,8 @@ pub fn run(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     Ok(true)
 }
 
-fn parse_version(line: &CommandLine) -> Result<Version, Error> {
-    line.at_most(1)?;
-    let word = line.word(0).unwrap_or_default();
-    Version::parse(&word)
+fn parse_version(word: &str) -> Result<Version, Error> {
+    Version::parse(word)
         .filter(|version| version.to_string() == word && word.split('.').count() == 3)
         .ok_or_else(|| {
             Error::Usage(
@@ -108,7 +109,7 @@ fn check_can_release(workbook: &Workbook, version: &Version) -> Result<(), Error
 
 /// Returns true if every job that a release needs passes.
 fn run_release_jobs(root: &Path) -> Result<bool, Error> {
-    let status = lab::cargo::command()
+    let status = lab_base::cargo::command()
         .current_dir(root)
         .args(["jobs", "--release"])
         .status()
@@ -132,9 +133,32 @@ fn commit_release(workbook: &Workbook, version: &Version) -> Result<String, Erro
     // Get the list from git, because the directory can also have files that git ignores.
     git::run(root, &["add", "--all"])?;
     let tree = git::run(root, &["write-tree"])?;
-    let files = git::files(root, &tree, archive::is_workbook_file)?;
+    let tar = git::output(root, &["archive", "--format=tar", &tree])?;
+    let files = workbook_files(&tar)
+        .map_err(|error| Error::Environment(format!("cannot read git's archive: {error}")))?;
     checksums::write_list(root, &file_list::hashes(&files))?;
     commit(root, &format!("release: make {version}"))
+}
+
+fn workbook_files(tar: &[u8]) -> io::Result<Files> {
+    let mut files = Files::new();
+    for entry in tar::Archive::new(tar).entries()? {
+        let mut entry = entry?;
+        let path = portable::slashed(&entry.path()?);
+        if entry.header().entry_type().is_file() && contents::is_workbook_file(&path) {
+            let mut bytes = Vec::new();
+            entry.read_to_end(&mut bytes)?;
+            let is_executable = entry.header().mode()? & 0o100 != 0;
+            files.insert(
+                path,
+                File {
+                    bytes,
+                    is_executable,
+                },
+            );
+        }
+    }
+    Ok(files)
 }
 
 /// Makes the second commit, which records that `version` is the commit `released`.

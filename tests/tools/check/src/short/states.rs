@@ -8,11 +8,11 @@
 use crate::further;
 use crate::text::read_text;
 use crate::wrong::{self, WrongSolution};
-use lab::error::Error;
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
 use lab_core::short::{self, Step};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
+use lab_source::skeleton::{self, Sources};
 
 /// The tasks' obvious versions, in the format of [`wrong`]. A section's ID is its task's number.
 const OBVIOUS_FILE: &str = "obvious.md";

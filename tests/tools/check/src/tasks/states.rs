@@ -7,10 +7,10 @@
 
 use crate::text::read_text;
 use crate::wrong::{self, WrongSolution};
-use lab::error::Error;
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
+use lab_source::skeleton::{self, Sources};
 
 pub const FILE: &str = "tasks.md";
 

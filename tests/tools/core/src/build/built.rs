@@ -21,6 +21,10 @@ pub struct Built {
     pub left_out: BTreeMap<String, String>,
     /// Advice for a learner who seems to be using a crate that the lab doesn't depend on.
     pub(super) crates_hint: Option<String>,
+    /// The source directory of each library that isn't from a registry.
+    pub(super) local_libraries: Vec<PathBuf>,
+    /// Whether a [probe](super::probes) may have caused an error, or moved its column.
+    pub(super) is_spoiled_by_probe: bool,
     pub cancelled: bool,
     /// Cargo's exit status, formatted for a message.
     pub(super) exit_status: String,

@@ -4,13 +4,16 @@
 //! that do compile can still be tested.
 
 use crate::build::diagnostics::{self, Messages};
-use crate::build::freshness;
-use crate::build::{build_folder, crates, environment, independent, rustc_wrapper, substitute};
+use crate::build::lab_copy::LearnerFiles;
+use crate::build::package::Code;
+use crate::build::workspace::Workspace;
+use crate::build::{crates, environment, independent, rustc_wrapper};
 use crate::exec::temporary::{self, PinnedProgram};
 use crate::exec::{launcher, process};
-use lab::error::Error;
-use lab::skeleton::Sources;
-use lab::style;
+use lab_base::built_from::{self, BuiltFrom};
+use lab_base::error::Error;
+use lab_base::style;
+use lab_base::{build_folder, stamp};
 use std::collections::BTreeMap;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -18,10 +21,11 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
+use std::time::SystemTime;
 
 pub use super::built::Built;
 pub use super::package::Package;
-pub use lab::cargo::{build_in, command as cargo};
+pub use lab_base::cargo::{build_in, command as cargo};
 
 /// A pseudo test target that selects the library's unit tests. It can't be combined with others.
 pub const UNIT_TESTS: &str = "lib";
@@ -42,66 +46,112 @@ pub fn build_tests(
     cancel: &AtomicBool,
 ) -> Result<Built, Error> {
     temporary::check_free_space(temporary::MIN_FREE_BYTES_FOR_BUILD)?;
-    let Some(dir) = &package.build_dir else {
-        // This is our own code, such as the reference, which builds in cargo's default directory.
-        return build(package, targets, None, cancel);
+    let _lock = match package.code {
+        Code::InPlace => None,
+        _ => match build_folder::lock(&package.build_dir, cancel)? {
+            None => return Ok(Built::cancelled()),
+            lock => lock,
+        },
     };
 
-    let outcome = with_lock(package, dir, cancel, || {
-        let mut built = build(package, targets, None, cancel)?;
-
-        // If all stages were one program, a skipped stage would look like one that's still to do.
-        let can_skip_stages =
-            !package.independent.is_empty() && !package.single_program && targets != [UNIT_TESTS];
-        if can_skip_stages && !built.cancelled && !built.errors.is_empty() {
-            let quiet = Package {
-                quiet: true,
-                ..package.clone()
-            };
-            built = independent::build_remaining(package, targets, built, |remaining, copy| {
-                build(&quiet, remaining, Some(copy), cancel)
-            })?;
-        }
-
-        built.pinned = built
-            .programs
-            .iter()
-            .map(|(target, program)| (target.clone(), Arc::new(PinnedProgram::new(program))))
-            .collect();
-        Ok(built)
-    })?;
-    let (Ok(built) | Err(built)) = outcome;
+    let mut built = match &package.code {
+        Code::InPlace => return build(package, None, targets, cancel),
+        Code::Prepared(workspace) => build(package, Some(workspace), targets, cancel)?,
+        Code::Learner(dir) => build_learners(package, dir, targets, cancel)?,
+    };
+    built.pinned = built
+        .programs
+        .iter()
+        .map(|(target, program)| (target.clone(), Arc::new(PinnedProgram::new(program))))
+        .collect();
     Ok(built)
 }
 
-/// Locks the build directory `dir`, tells cargo which sources have changed, and calls `build`.
-///
-/// If the build is canceled or the sources are rejected before that, `build` isn't called, and the
-/// inner error holds a failed [`Built`].
-pub fn with_lock<T>(
+/// Builds a copy of the learner's code in `dir`.
+fn build_learners(
     package: &Package,
-    dir: &Path,
+    dir: &str,
+    targets: &[String],
     cancel: &AtomicBool,
-    build: impl FnOnce() -> Result<T, Error>,
-) -> Result<Result<T, Built>, Error> {
-    let Some(_lock) = build_folder::lock(dir, cancel)? else {
-        return Ok(Err(Built::cancelled()));
+) -> Result<Built, Error> {
+    let files = match LearnerFiles::read(&package.root.join(dir)) {
+        Ok(files) => files,
+        Err(reason) => return Ok(Built::rejected(reason)),
     };
-    build_folder::claim(dir, &package.root);
-    if let Err(reason) = freshness::before_build(dir, &package.workspace, &package.parts)? {
-        return Ok(Err(Built::rejected(reason)));
-    }
+    let build_files = |package: &Package, files: &LearnerFiles, targets: &[String]| {
+        // A class is graded with a single program, and nobody replays its runs.
+        let workspace = files.workspace(package, dir, !package.single_program)?;
+        let built = build(package, Some(&workspace), targets, cancel)?;
+        if !built.is_spoiled_by_probe || built.cancelled {
+            return Ok(built);
+        }
+        build(
+            package,
+            Some(&files.workspace(package, dir, false)?),
+            targets,
+            cancel,
+        )
+    };
+    let built = build_files(package, &files, targets)?;
 
-    let built = build()?;
-    freshness::after_build(dir, &package.parts)?;
-    Ok(Ok(built))
+    // If all stages were one program, a skipped stage would look like one that's still to do.
+    let can_skip_stages =
+        !package.independent.is_empty() && !package.single_program && targets != [UNIT_TESTS];
+    if !can_skip_stages || built.cancelled || built.errors.is_empty() {
+        return Ok(built);
+    }
+    let quiet = Package {
+        quiet: true,
+        ..package.clone()
+    };
+    independent::build_remaining(package, targets, built, |remaining, sources| {
+        let mut others = files.others.clone();
+        // A source that isn't UTF-8 may have been replaced with the skeleton's.
+        others.retain(|path, _| {
+            path.extension().is_none_or(|extension| extension != "rs") || !path.starts_with("src")
+        });
+        build_files(
+            &quiet,
+            &LearnerFiles {
+                sources: sources.clone(),
+                others,
+            },
+            remaining,
+        )
+    })
 }
 
-/// Runs cargo once. If there's a `copy`, it's compiled instead of the learner's sources.
+/// Calls `build` for a program that uses the learner's files in `lab` where they are, such as an
+/// exercise. Locks the build directory first, and makes sure that cargo notices every change.
+pub fn with_lock<T>(
+    root: &Path,
+    lab: &str,
+    build: impl FnOnce() -> Result<T, Error>,
+) -> Result<T, Error> {
+    let dir = build_folder::for_workbook(root);
+    let _lock = build_folder::lock(&dir, &AtomicBool::new(false))?;
+    build_folder::claim(&dir, root);
+    built_from::touch_missed(&dir)?;
+
+    let start = SystemTime::now();
+    let built = build()?;
+    let sources = files_below(vec![root.join("labs").join(lab).join("src")]);
+    BuiltFrom::new(&dir, &format!("{lab}-exercise")).record(&sources, start)?;
+    Ok(built)
+}
+
+fn files_below(dirs: Vec<PathBuf>) -> Vec<PathBuf> {
+    stamp::below(dirs)
+        .into_iter()
+        .map(|(path, _, _)| path)
+        .collect()
+}
+
+/// Runs cargo once, on `workspace` or else on the workbook itself.
 fn build(
     package: &Package,
+    workspace: Option<&Workspace>,
     targets: &[String],
-    copy: Option<&Sources>,
     cancel: &AtomicBool,
 ) -> Result<Built, Error> {
     let mut command = cargo();
@@ -124,18 +174,35 @@ fn build(
     }
 
     select_package(&mut command, package, targets);
-    if let Some(dir) = &package.build_dir {
-        build_in(&mut command, dir);
-        substitute::substitute_sources(&mut command, package, dir, copy)?;
+    if let Some(workspace) = workspace {
+        build_folder::claim(&build_folder::for_workbook(&package.root), &package.root);
+        built_from::touch_missed(&package.build_dir)?;
+        workspace.write(&package.copy_dir(), &mut command)?;
+        build_in(&mut command, &package.build_dir);
+    } else {
+        command
+            .arg("--manifest-path")
+            .arg(package.root.join("Cargo.toml"));
     }
     rustc_wrapper::install_wrapper(&mut command, Some(&package.compiler_limits));
 
-    let mut built = run(&command, package.quiet, cancel)?;
+    let start = SystemTime::now();
+    let mut built = run(&command, package, cancel)?;
+    if workspace.is_some() {
+        let mut dependencies = std::mem::take(&mut built.local_libraries);
+        dependencies.retain(|dir| !dir.starts_with(package.copy_dir()));
+        BuiltFrom::new(&package.build_dir, &package.name)
+            .record(&files_below(dependencies), start)?;
+    }
+
     let is_missing = |target: &String| !built.programs.contains_key(target);
     if !built.cancelled && targets.iter().any(is_missing) {
-        let runner_dir = build_folder::for_workbook(&package.root);
-        let dir = package.build_dir.as_ref().unwrap_or(&runner_dir);
-        environment::check(&built.errors, &built.output, dir, &package.compiler_limits)?;
+        environment::check(
+            &built.errors,
+            &built.output,
+            &package.build_dir,
+            &package.compiler_limits,
+        )?;
         built.crates_hint = crates::hint(package, &built.errors)?;
     }
     Ok(built)
@@ -143,7 +210,6 @@ fn build(
 
 /// Adds the options that choose the package, its settings, and the features that `targets` need.
 fn select_package(command: &mut Command, package: &Package, targets: &[String]) {
-    command.arg("--manifest-path").arg(&package.workspace);
     command.args(["--package", &package.name]);
     for setting in &package.settings {
         command.args(["--config", setting]);
@@ -169,11 +235,11 @@ pub fn build_book(root: &Path) -> Command {
     command
 }
 
-/// Returns a command that downloads any missing crates that the labs' tests need.
+/// Returns a command that downloads any missing crates that the labs' tests and `grade` need.
 pub fn download_for_labs() -> Command {
     // `cargo fetch` can't select packages, and the whole workspace has ten times as many crates.
     let mut command = cargo();
-    command.args(["tree", "--package", "*-lab"]);
+    command.args(["tree", "--package", "*-lab", "--package", "lab-grade"]);
     // While cargo waits to retry, it holds a lock that the learner's next build needs.
     command.env("CARGO_NET_RETRY", "0");
     command
@@ -182,11 +248,12 @@ pub fn download_for_labs() -> Command {
 /// Reads cargo's JSON messages, and returns the executables of one `kind` (`bin` or `test`) by
 /// target name.
 pub fn executables(pipe: impl Read, kind: &str) -> BTreeMap<String, PathBuf> {
-    Messages::read(Some(pipe), true).programs(kind)
+    Messages::read(Some(pipe), Path::new(""), true).programs(kind)
 }
 
 /// Runs a cargo command until it finishes or `cancel` is set, and collects its output.
-fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Error> {
+fn run(command: &Command, package: &Package, cancel: &AtomicBool) -> Result<Built, Error> {
+    let quiet = package.quiet;
     // Run it under a guard so that we can stop it. An obsolete build would block the next one.
     let mut command = launcher::guarded(command)?;
     command
@@ -203,7 +270,7 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
     let (messages, stderr) = launcher::with_cancellation(&mut child, cancel, || {
         thread::scope(|scope| {
             let stderr = scope.spawn(|| diagnostics::forward_stderr(stderr, quiet));
-            let messages = Messages::read(stdout, quiet);
+            let messages = Messages::read(stdout, &package.root, quiet);
             (messages, stderr.join().unwrap_or_default())
         })
     });
@@ -212,7 +279,7 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
         .map_err(Error::file("wait for", Path::new("cargo")))?;
 
     // Cargo's summary belongs below the compiler's output.
-    stderr.print_deferred(quiet);
+    stderr.print_deferred(quiet || messages.is_spoiled_by_probe);
     let cancelled = cancel.load(Ordering::Relaxed);
     if failed_to_start(status.code(), &messages, cancelled) {
         let stderr = stderr.text.trim();
@@ -228,6 +295,8 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
     Ok(Built {
         programs,
         output: messages.output.clone() + &stderr.text,
+        is_spoiled_by_probe: messages.is_spoiled_by_probe,
+        local_libraries: messages.local_libraries,
         errors: messages.errors,
         cancelled,
         exit_status: status.to_string(),

@@ -9,7 +9,7 @@ use crate::workbook::generated::manifests;
 use crate::workbook::manifest::{self, Lab};
 use crate::workbook::tables::read_table;
 use crate::workbook::{Workbook, checksums};
-use lab::error::Error;
+use lab_base::error::Error;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use toml::{Table, Value};

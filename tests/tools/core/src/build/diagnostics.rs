@@ -4,13 +4,13 @@
 //! of the executables ([`Messages`]). Standard error carries cargo's own text ([`CargoStderr`]).
 
 use crate::build::paths::tidy;
-use crate::build::rustc_wrapper;
+use crate::build::{probes, rustc_wrapper};
 use crate::console;
-use lab::style;
+use lab_base::style;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 #[derive(Clone, Debug)]
 pub struct CompileError {
@@ -53,6 +53,8 @@ impl CompileError {
 /// A line of cargo's standard output.
 #[derive(Deserialize)]
 struct CargoMessage {
+    /// It starts with `path+` for a package on this machine.
+    package_id: Option<String>,
     target: Option<Target>,
     executable: Option<PathBuf>,
     message: Option<Diagnostic>,
@@ -62,6 +64,7 @@ struct CargoMessage {
 struct Target {
     name: String,
     kind: Vec<String>,
+    src_path: PathBuf,
 }
 
 #[derive(Deserialize)]
@@ -84,7 +87,14 @@ struct Span {
     column_start: usize,
     byte_end: usize,
     is_primary: bool,
+    /// The lines of code that the span covers.
+    text: Vec<SpanLine>,
     expansion: Option<Box<Expansion>>,
+}
+
+#[derive(Deserialize)]
+struct SpanLine {
+    text: String,
 }
 
 /// The macro call that generated a span's code.
@@ -100,14 +110,19 @@ const MAX_OUTPUT_BYTES: usize = 1 << 20;
 #[derive(Default)]
 pub struct Messages {
     programs: Vec<(Target, PathBuf)>,
+    /// The source directory of each library that isn't from a registry.
+    pub local_libraries: Vec<PathBuf>,
     pub errors: Vec<CompileError>,
     /// The compiler's diagnostics, without colors.
     pub output: String,
+    /// Whether an error is in or after a probe. We stop printing then, because the caller will build
+    /// again without probes.
+    pub is_spoiled_by_probe: bool,
 }
 
 impl Messages {
     /// Reads `pipe` to the end. Unless `quiet` is set, prints each diagnostic as it arrives.
-    pub fn read(pipe: Option<impl Read>, quiet: bool) -> Messages {
+    pub fn read(pipe: Option<impl Read>, root: &Path, quiet: bool) -> Messages {
         let mut messages = Messages::default();
         let lines = pipe
             .into_iter()
@@ -117,7 +132,14 @@ impl Messages {
                 continue;
             };
             if let Some(message) = &line.message {
-                messages.handle_diagnostic(message, quiet);
+                messages.handle_diagnostic(message, root, quiet);
+            }
+            if let Some(target) = line.target.as_ref().filter(|target| target.kind == ["lib"])
+                && line.package_id.is_some_and(|id| id.starts_with("path+"))
+            {
+                messages
+                    .local_libraries
+                    .push(target.src_path.with_file_name(""));
             }
             if let (Some(target), Some(program)) = (line.target, line.executable) {
                 messages.programs.push((target, program));
@@ -126,25 +148,28 @@ impl Messages {
         messages
     }
 
-    fn handle_diagnostic(&mut self, message: &Diagnostic, quiet: bool) {
-        let rendered = tidy(message.rendered.as_deref().unwrap_or_default());
-        let rendered = strip_advice(&rendered);
+    fn handle_diagnostic(&mut self, message: &Diagnostic, root: &Path, quiet: bool) {
+        let is_error = message.level.starts_with("error");
+        self.is_spoiled_by_probe |= is_error && message.spans.iter().any(Span::is_after_probe);
+
+        let rendered = tidy(message.rendered.as_deref().unwrap_or_default(), root);
+        let rendered = strip_advice(&probes::without_probes(&rendered));
         if self.output.len() >= MAX_OUTPUT_BYTES {
             // A macro can generate more errors than we have room for.
             return;
         }
-        if !quiet {
+        if !quiet && !self.is_spoiled_by_probe {
             show(&rendered);
         }
 
         let plain = style::without_colors(&rendered);
-        if message.level.starts_with("error") {
+        if is_error {
             let code = message.code.as_ref().map(|code| code.code.as_str());
             let span = message.spans.iter().find(|span| span.points_at_code());
             self.errors.push(CompileError {
                 summary: plain.lines().next().unwrap_or_default().to_string(),
-                location: span.map(Span::describe),
-                origin: span.map(Span::origin),
+                location: span.map(|span| span.describe(root)),
+                origin: span.map(|span| span.origin(root)),
                 plain: plain.clone(),
                 rendered: rendered.to_string(),
                 caused_by_code: code == Some(rustc_wrapper::LIMIT_ERROR_CODE),
@@ -185,20 +210,30 @@ impl Span {
         self.is_primary && self.byte_end > 0
     }
 
-    fn file(&self) -> String {
-        tidy(&self.file_name.replace('\\', "/"))
+    fn is_after_probe(&self) -> bool {
+        let first_line = self.text.first();
+        first_line.is_some_and(|line| probes::starts_by(&line.text, self.column_start))
+    }
+
+    fn file(&self, root: &Path) -> String {
+        tidy(&self.file_name, root).replace('\\', "/")
     }
 
     /// Returns the file and line, following macro expansions back to the outermost call.
-    fn origin(&self) -> (String, usize) {
+    fn origin(&self, root: &Path) -> (String, usize) {
         match &self.expansion {
-            Some(call) if call.span.byte_end > 0 => call.span.origin(),
-            _ => (self.file(), self.line_start),
+            Some(call) if call.span.byte_end > 0 => call.span.origin(root),
+            _ => (self.file(root), self.line_start),
         }
     }
 
-    fn describe(&self) -> String {
-        format!("{}:{}:{}", self.file(), self.line_start, self.column_start)
+    fn describe(&self, root: &Path) -> String {
+        format!(
+            "{}:{}:{}",
+            self.file(root),
+            self.line_start,
+            self.column_start
+        )
     }
 }
 

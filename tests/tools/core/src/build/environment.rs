@@ -4,8 +4,8 @@
 use crate::build::diagnostics::CompileError;
 use crate::build::linker;
 use crate::limits::Limits;
-use lab::error::Error;
-use lab::machine::{self, Fault};
+use lab_base::error::Error;
+use lab_base::machine::{self, Fault};
 use std::path::Path;
 
 /// Returns an error if the machine, not the code, made a build into `directory` fail. Then no test

@@ -1,8 +1,8 @@
 //! Keeps a compile error in one stage from costing the points of the others, in a lab that has
 //! `independent = true`.
 //!
-//! The lab is a single library, which we first compile as it is. If that fails, we make a copy,
-//! remove the code that the errors point to, and try again until the remaining tests compile. Line
+//! The lab is a single library, which we first compile in full. If that fails, we remove the code
+//! that the errors point to from our copy, and try again until the remaining tests compile. Line
 //! numbers are preserved, and the learner's files are never modified.
 //!
 //! A stage owns every file that has the name of its module in its path, such as `src/vouchers.rs`,
@@ -15,9 +15,9 @@ use crate::build::built::Built;
 use crate::build::diagnostics::CompileError;
 use crate::build::package::{Module, Package, module_of};
 use crate::source::learner_sources;
-use lab::error::Error;
-use lab::rust_text::{tokens, words};
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
+use lab_source::rust_text::{tokens, words};
+use lab_source::skeleton::{self, Sources};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};

@@ -7,8 +7,8 @@ use crate::build::rustc_wrapper;
 use crate::exec::temporary;
 use crate::limits::Limits;
 use crate::workbook::generated;
-use lab::error::Error;
-use lab::machine::{self, Fault};
+use lab_base::error::Error;
+use lab_base::machine::{self, Fault};
 use std::fs;
 use std::path::Path;
 
@@ -21,7 +21,7 @@ pub fn fault(build_directory: &Path, limits: &Limits) -> Result<Option<Fault>, E
     generated::write(&package, &("src/main.rs".into(), "fn main() {}\n".into()))?;
 
     let target = package.join("target");
-    let mut command = lab::cargo::command();
+    let mut command = lab_base::cargo::command();
     command
         .args(["build", "--color=never", "--message-format=json"])
         .arg("--manifest-path")
@@ -37,7 +37,7 @@ pub fn fault(build_directory: &Path, limits: &Limits) -> Result<Option<Fault>, E
         return Ok(None);
     }
 
-    let diagnostics = Messages::read(Some(&output.stdout[..]), true).output;
+    let diagnostics = Messages::read(Some(&output.stdout[..]), Path::new(""), true).output;
     let errors = diagnostics + &String::from_utf8_lossy(&output.stderr);
     let fault = machine::fault(&errors, build_directory).unwrap_or_else(|| Fault {
         cause: format!("even an empty program doesn't link ({})", cause(&errors)),

@@ -13,8 +13,8 @@
 
 use crate::build::package::module_of;
 use crate::text::paths::{self, File};
-use lab::rust_text::code_only;
-use lab::skeleton::Sources;
+use lab_source::rust_text::code_only;
+use lab_source::skeleton::Sources;
 use std::path::Path;
 
 /// Each derivable trait, with a full path that works whatever the file imports.

@@ -1,11 +1,15 @@
 //! Describes what to build: a Cargo package, and the settings that we build it with.
 
+use crate::build::lab_copy::LearnerFiles;
+use crate::build::workspace::Workspace;
 use crate::limits::Limits;
 use crate::workbook::manifest::Lab;
-use lab::freshness::Part;
+use lab_base::stamp;
 use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Arc;
 
 /// A package whose tests we can build, such as the learner's lab, a bug hunt, the reference
 /// solution or a modified copy of it.
@@ -17,14 +21,11 @@ pub struct Package {
     pub root: PathBuf,
     /// The directory that the tests treat as their package's.
     pub dir: PathBuf,
-    /// The path of the workspace's `Cargo.toml`.
-    pub workspace: PathBuf,
+    pub code: Code,
     /// The compiler's limits for one target of the package.
     pub compiler_limits: Limits,
-    /// The runner's own build directory, or `None` to use cargo's default.
-    pub build_dir: Option<PathBuf>,
-    /// The sources whose contents decide whether cargo has to recompile.
-    pub parts: Vec<Part>,
+    /// The runner's own build directory, which [`Code::InPlace`] doesn't use.
+    pub build_dir: PathBuf,
     /// Whether all stages are built as one program, with a module for each. That's faster when we
     /// need all of them. A learner has one program per stage, so that a save only builds one.
     pub single_program: bool,
@@ -42,7 +43,46 @@ pub struct Package {
     pub settings: Vec<&'static str>,
 }
 
+/// Where a package's code comes from.
+#[derive(Clone, Debug)]
+pub enum Code {
+    /// Our own code as it is, which builds in cargo's default directory like a plain `cargo test`.
+    InPlace,
+    /// A copy of what's in this directory when the build starts. The path is relative to the
+    /// workbook's root.
+    Learner(String),
+    /// A copy that the caller has put together.
+    Prepared(Arc<Workspace>),
+}
+
 impl Package {
+    /// Returns a hash that changes when the learner's code, the graded tests or the simulator do.
+    /// Returns `None` for any other code, or if it can't be read.
+    pub fn code_hash(&self) -> Option<u64> {
+        let Code::Learner(dir) = &self.code else {
+            return None;
+        };
+        let mut files = LearnerFiles::read(&self.root.join(dir)).ok()?;
+        files.others.retain(|path, _| path.starts_with("src"));
+        let ours = [
+            "tests/sim",
+            "labs/node",
+            "labs/services",
+            &format!("tests/graded/{}", self.lab()),
+        ];
+
+        let mut hasher = DefaultHasher::new();
+        (files.sources, files.others).hash(&mut hasher);
+        stamp::below(ours.map(|dir| self.root.join(dir)).into()).hash(&mut hasher);
+        Some(hasher.finish())
+    }
+
+    /// Returns where the builder writes the copy that it compiles. The simulator looks for the name
+    /// `lab-copies` when it shortens a backtrace.
+    pub fn copy_dir(&self) -> PathBuf {
+        self.build_dir.join("lab-copies").join(&self.name)
+    }
+
     /// Returns the package's name without its suffix, which for a lab's package is the lab.
     pub fn lab(&self) -> &str {
         self.name

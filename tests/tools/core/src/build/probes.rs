@@ -1,58 +1,57 @@
 //! Adds a *probe* to each function that the learner wrote, so that a replay can tell which of them
-//! a step ran. Line numbers don't change:
+//! a step ran:
 //!
 //! ```text
 //! fn advance_commit(&mut self) {::node::driver::probe();
 //! ```
 //!
-//! The learner must never notice. If the compiler reports an error in the copy with probes,
-//! [`super::rustc_wrapper`] compiles their own files instead.
+//! The learner must never notice, so we remove the probes from the lines that the compiler quotes.
+//! If an error is in a probe, or after one on the same line, we build again without them.
 //!
 //! A report can't name every function. A `const fn` or a nested function doesn't get a probe, and a
 //! `#[track_caller]` function, or one that a macro generates, records some other line. Also, if a
 //! body starts on the line of its brace, which rustfmt never leaves, a warning's column in that
 //! line is too far to the right.
 
-use crate::source::authorship::{OwnFunction, Skeleton};
-use lab::rust_text::next_body;
-use lab::skeleton::Sources;
+use crate::build::edits::{self, Edit};
+use crate::source::authorship::Skeleton;
+use lab_source::skeleton::Sources;
 
 const PROBE: &str = "::node::driver::probe();";
 
-/// Returns `sources` with probes, or `None` if the lab has no node whose handlers could run them,
-/// or if a file may not be UTF-8.
-pub fn with_probes(mut sources: Sources, skeleton: &Skeleton) -> Option<Sources> {
-    let has_node = |text: &String| text.contains("Node for ");
-    // The sources were read with `from_utf8_lossy`. If that replaced any bytes, `include_bytes!`
-    // would get different data from the copy.
-    let is_lossy = |text: &String| text.contains(char::REPLACEMENT_CHARACTER);
-    if !skeleton.sources.values().any(has_node) || sources.values().any(is_lossy) {
-        return None;
+/// Returns the edits that add the probes. There are none if the lab has no node whose handlers
+/// could run them.
+pub fn edits(sources: &Sources, skeleton: &Skeleton) -> Vec<Edit> {
+    let mut probes = Vec::new();
+    if !skeleton
+        .sources
+        .values()
+        .any(|text| text.contains("Node for "))
+    {
+        return probes;
     }
 
-    for (file, text) in &mut sources {
+    for (file, text) in sources {
         if file.extension().is_some_and(|extension| extension == "rs") {
-            let functions = skeleton.own_functions(file, text);
-            insert_probes(text, &functions);
+            let entries = skeleton
+                .own_functions(file, text)
+                .into_iter()
+                .filter_map(|function| edits::function_entry(text, function.range.start));
+            probes.extend(entries.map(|offset| Edit::insert(file, offset, PROBE)));
         }
     }
-    Some(sources)
-}
-
-fn insert_probes(text: &mut String, functions: &[OwnFunction<'_>]) {
-    // Insert from the end, so that the earlier offsets stay valid.
-    for function in functions.iter().rev() {
-        let start = function.range.start;
-        let is_const = text[..start].ends_with("const ");
-        if !is_const && let Some((brace, _)) = next_body(text, start) {
-            text.insert_str(brace + 1, PROBE);
-        }
-    }
+    probes
 }
 
 /// Removes the probes from the lines of code that the compiler quotes in its `output`.
 pub fn without_probes(output: &str) -> String {
     output.replace(PROBE, "")
+}
+
+/// Returns true if a probe in `line` starts at or before `column`, which counts from 1.
+pub fn starts_by(line: &str, column: usize) -> bool {
+    line.split_once(PROBE)
+        .is_some_and(|(before, _)| before.chars().count() < column)
 }
 
 #[cfg(test)]
@@ -68,14 +67,19 @@ mod tests {
         );
         let file = |text: &str| Sources::from([("src/lib.rs".into(), text.into())]);
         let mut skeleton = Skeleton::default();
-        assert_eq!(with_probes(file(&text), &skeleton), None);
+        assert_eq!(edits(&file(&text), &skeleton), []);
 
         skeleton.sources = file(provided);
         let expected = text.replace("task() {", &format!("task() {{{PROBE}"));
-        assert_eq!(with_probes(file(&text), &skeleton), Some(file(&expected)));
+        let probes = edits(&file(&text), &skeleton);
+        assert_eq!(edits::apply(file(&text), &probes), file(&expected));
         assert_eq!(without_probes(&expected), text);
+    }
 
-        let latin_1 = String::from_utf8_lossy(b"fn task() {} // caf\xe9");
-        assert_eq!(with_probes(file(&latin_1), &skeleton), None);
+    #[test]
+    fn a_probe_only_moves_what_comes_after_the_brace() {
+        let line = format!("fn größe() {{{PROBE} x }}");
+        assert!(!starts_by(&line, 12));
+        assert!(starts_by(&line, 13));
     }
 }

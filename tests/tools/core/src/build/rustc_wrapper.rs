@@ -4,8 +4,6 @@
 //! [`install_wrapper`] points `RUSTC_WRAPPER` at our own executable. Cargo then starts us with the
 //! compiler's command line, and `main` calls [`run`].
 
-use crate::build::probes::without_probes;
-use crate::build::substitute::{Kind, argument_to_quote_probed, redirect_arguments};
 use crate::exec::guard::Guard;
 use crate::exec::process::End;
 use crate::exec::{launcher, process, sandbox};
@@ -13,10 +11,8 @@ use crate::limits::Limits;
 use crate::workbook::verdict::machine;
 use serde_json::json;
 use std::ffi::OsString;
-use std::io::{self, Read};
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
-use std::thread;
+use std::process::Command;
 
 /// The environment variable that holds the compiler's limits, as JSON. It's only set in a build.
 const LIMITS_VAR: &str = "LAB_COMPILER";
@@ -24,15 +20,8 @@ const LIMITS_VAR: &str = "LAB_COMPILER";
 /// The error code that we report when the compiler hits a limit.
 pub const LIMIT_ERROR_CODE: &str = "limit";
 
-/// The compiler's exit code if the code has an error.
-const REJECTED: u8 = 1;
-
 /// Our exit code if we had to stop the compiler.
 const STOPPED: u8 = 2;
-
-/// If a build with probes prints more than this, we repeat it without them instead of keeping its
-/// output in memory.
-const MAX_PROBED_OUTPUT_BYTES: u64 = 1 << 22;
 
 /// The lints that stay errors.
 const ALWAYS_FORBIDDEN: [&str; 2] = ["unsafe_code", "unsafe-code"];
@@ -61,84 +50,30 @@ pub fn run(arguments: &[OsString]) -> u8 {
     let Some((compiler, rest)) = arguments.split_first() else {
         return launcher::NOT_STARTED;
     };
-    let command = |arguments: &[OsString]| {
-        let mut command = Command::new(compiler);
-        command.args(arguments).env_remove(LIMITS_VAR);
-        command
-    };
-    let arguments = without_denials(rest);
-    let arguments = redirect_arguments(&arguments, Kind::Required).unwrap_or(arguments);
+    let mut command = Command::new(compiler);
+    command.args(without_denials(rest)).env_remove(LIMITS_VAR);
 
     // Cargo only sets this for the lab's package. Dependencies are compiled without limits.
     if std::env::var_os("CARGO_PRIMARY_PACKAGE").is_none() {
-        return launcher::exec_or_report(&mut command(&arguments));
+        return launcher::exec_or_report(&mut command);
     }
     let limits = std::env::var(LIMITS_VAR).unwrap_or_default();
     let limits = serde_json::from_str(&limits).unwrap_or_else(|_| Some(Limits::default()));
     let Some(limits) = limits else {
-        return launcher::exec_or_report(&mut command(&arguments));
+        return launcher::exec_or_report(&mut command);
     };
     launcher::limit_self(&limits);
 
-    let probed = if let Some(redirected) = redirect_arguments(&arguments, Kind::Probed) {
-        compile_probed(command(&redirected), &limits, Rejection::Discard)
-    } else if let Some(argument) = argument_to_quote_probed() {
-        let mut command = command(&arguments);
-        command.arg(argument);
-        compile_probed(command, &limits, Rejection::Report)
-    } else {
-        Ok(None)
-    };
-    let probed = probed.transpose();
-    let exit_code =
-        probed.unwrap_or_else(|| compile(command(&arguments), Stdio::inherit(), &limits));
-    exit_code.unwrap_or_else(|reason| {
+    compile(command, &limits).unwrap_or_else(|reason| {
         eprintln!("error: {reason}");
         launcher::NOT_STARTED
     })
 }
 
-/// What to do if the compiler rejects a build that involves probes.
-#[derive(PartialEq)]
-enum Rejection {
-    /// A probe may be the cause, so the error has to come from a build of the learner's own files.
-    Discard,
-    /// The error is in a program that only uses the library with probes.
-    Report,
-}
-
-/// Runs the compiler, prints its output without the probes, and returns its exit code. Returns
-/// `None` and prints nothing if the caller has to compile again without probes.
-fn compile_probed(
-    command: Command,
-    limits: &Limits,
-    rejection: Rejection,
-) -> Result<Option<u8>, String> {
-    let describe = |error| format!("cannot read the compiler's output: {error}");
-    let (mut reader, writer) = io::pipe().map_err(describe)?;
-    let reading = thread::spawn(move || {
-        let mut output = Vec::new();
-        let mut limited = reader.by_ref().take(MAX_PROBED_OUTPUT_BYTES);
-        limited.read_to_end(&mut output)?;
-        let is_complete = io::copy(&mut reader, &mut io::sink())? == 0;
-        Ok(is_complete.then_some(output))
-    });
-
-    let exit_code = compile(command, writer.into(), limits)?;
-    let output = reading.join().expect("reading a pipe doesn't panic");
-    let is_discarded = exit_code == REJECTED && rejection == Rejection::Discard;
-    let Some(output) = output.map_err(describe)?.filter(|_| !is_discarded) else {
-        return Ok(None);
-    };
-    eprint!("{}", without_probes(&String::from_utf8_lossy(&output)));
-    Ok(Some(exit_code))
-}
-
 /// Runs the compiler within `limits`, and returns its exit code.
-fn compile(command: Command, stderr: Stdio, limits: &Limits) -> Result<u8, String> {
+fn compile(command: Command, limits: &Limits) -> Result<u8, String> {
     let compiler = command.get_program().to_owned();
-    let mut command = sandbox::wrap_compiler(command).map_err(sandbox::describe_error)?;
-    command.stderr(stderr);
+    let command = sandbox::wrap_compiler(command).map_err(sandbox::describe_error)?;
     let guard = Guard {
         limits: Some(limits),
         // The linker would inherit a limit on address space, and mold 2.42 reserves 8 GiB of that.

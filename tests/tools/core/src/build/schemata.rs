@@ -13,9 +13,9 @@
 use crate::build::built::Built;
 use crate::build::package::Package;
 use crate::build::scratch::Scratch;
-use lab::error::Error;
-use lab::rust_text::{Function, functions};
-use lab::skeleton::Sources;
+use lab_base::error::Error;
+use lab_source::rust_text::{Function, functions};
+use lab_source::skeleton::Sources;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::fs;
@@ -101,7 +101,7 @@ impl<'a> Copies<'a> {
             }
 
             let (sources, locations) = weave(reference, &combinable, ENV_SELECTOR);
-            let package = scratch.write_sources(&sources)?;
+            let package = scratch.package(&sources);
             let mut built = build(&package)?;
             if !built.programs.is_empty() {
                 preserve_programs(&mut built, &scratch.programs_dir())?;
@@ -149,7 +149,7 @@ impl<'a> Copies<'a> {
             return Ok(Ok((package, combined.built.clone())));
         }
 
-        let package = self.scratch.write_sources(copy)?;
+        let package = self.scratch.package(copy);
         let built = (self.build)(&package)?;
         Ok(if built.programs.is_empty() {
             Err(built.first_error())

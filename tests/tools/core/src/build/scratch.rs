@@ -1,80 +1,81 @@
-//! A scratch workspace for building modified copies of a lab's guided reference solution.
+//! Builds modified copies of a lab's guided reference solution, such as the ones with a bug.
 //!
-//! Each lab gets one in `mutants/<lab>` under the runner's build directory, so it shares compiled
-//! dependencies with the learner's code. From one bug to the next we only rewrite the files that
-//! differ, and cargo only recompiles the lab's crate and its tests.
+//! They all use the same [workspace](super::workspace), so from one bug to the next, cargo only
+//! recompiles the lab's crate and its tests.
 
-use crate::build::build_folder;
-use crate::build::freshness::Part;
-use crate::build::package::Package;
-use crate::limits::Limits;
+use crate::build::lab_copy;
+use crate::build::package::{Code, Package};
+use crate::build::workspace::Workspace;
 use crate::text::patch::Patch;
-use crate::workbook::generated::lock_file::copy_lock;
-use crate::workbook::tables::{make_paths_absolute, read_table, set};
+use crate::workbook::tables::set;
 use crate::workbook::{Workbook, durable};
-use lab::error::Error;
-use lab::route::{self, Route};
-use lab::skeleton::{self, Sources};
+use lab_base::build_folder::{self, PROFILE};
+use lab_base::error::Error;
+use lab_source::route::{self, Route};
+use lab_source::skeleton::{self, Sources};
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::path::{Path, PathBuf};
-use toml::Value;
+use std::fs::File;
+use std::path::PathBuf;
+use std::sync::Arc;
 
-/// One lab's scratch workspace. Call [`Scratch::write_sources`] before each build.
+/// One lab's reference, and what it takes to test a copy of it.
 pub struct Scratch {
-    workspace: PathBuf,
-    /// The directory of the copied package.
-    package_dir: PathBuf,
-    build_dir: PathBuf,
-    is_new: bool,
-    name: String,
-    lab: String,
-    /// The root of the workbook.
-    root: PathBuf,
-    compiler_limits: Limits,
-    /// The unmodified reference's directory, which the tests treat as their package's.
-    solution_dir: PathBuf,
+    /// Has everything but the code.
+    tests: Workspace,
+    package: Package,
     sources: Sources,
-    /// Keeps other processes out of all the scratch workspaces.
+    /// Keeps other processes from replacing the programs while we run them.
     _lock: File,
 }
 
 impl Scratch {
-    /// Sets up the workspace for `lab`, with its graded tests and the learner's own tests (as the
-    /// target `mine`). Blocks while another process is using a scratch workspace.
+    /// Reads `lab`, with its graded tests and the learner's own tests (as the target `mine`).
+    /// Blocks while another process is testing copies of a reference.
     pub fn open(workbook: &Workbook, lab: &str) -> Result<Scratch, Error> {
         let build_dir = build_folder::for_workbook(&workbook.root);
         let lock = durable::lock_for_long(&build_dir.join("mutants"))?;
         let solution = workbook.solution_folder(lab);
-        let workspace = build_dir.join("mutants").join(lab);
-        let scratch = Scratch {
-            package_dir: workspace.join("solutions").join(lab),
-            is_new: !workspace.join("Cargo.lock").is_file(),
-            build_dir,
-            name: format!("{lab}-solution"),
-            lab: lab.to_string(),
-            root: workbook.root.clone(),
-            compiler_limits: workbook.lab(lab)?.compiler_limits(),
-            sources: Route::Guided.select(skeleton::read_sources(&solution)?),
-            solution_dir: solution.clone(),
-            workspace,
-            _lock: lock,
-        };
+        let name = format!("{lab}-solution");
 
-        let dir = &scratch.package_dir;
-        fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
-        let root_manifest = workspace_manifest(&workbook.root, lab)?;
-        write_if_changed(&scratch.workspace.join("Cargo.toml"), &root_manifest)?;
-        let own_tests = workbook.lab_folder(lab).join("tests/mine.rs");
-        let manifest = package_manifest(&solution, &workbook.graded_folder(lab), &own_tests)?;
-        write_if_changed(&scratch.package_dir.join("Cargo.toml"), &manifest)?;
-        copy_lock(&workbook.root, &scratch.workspace)?;
-        Ok(scratch)
+        let mut tests = lab_copy::with_tests(&workbook.root, lab, &name, &code_dir(lab))?;
+        let own_tests = lab_copy::read_files(&workbook.lab_folder(lab), &["tests", "README.md"]);
+        tests.add_files(
+            &format!("labs/{lab}"),
+            own_tests.map_err(Error::Environment)?,
+        );
+
+        // A learner's code doesn't have the reference's assertions, so the tests have to catch each
+        // bug without them. Nobody debugs a mutant, and linking takes most of its build time.
+        let settings = toml::toml! {
+            debug = false
+            debug-assertions = false
+        };
+        set(&mut tests.profiles, &[PROFILE, "package", &name], settings);
+
+        Ok(Scratch {
+            tests,
+            sources: Route::Guided.select(skeleton::read_sources(&solution)?),
+            package: Package {
+                name,
+                root: workbook.root.clone(),
+                compiler_limits: workbook.lab(lab)?.compiler_limits(),
+                dir: solution,
+                code: Code::InPlace,
+                build_dir,
+                single_program: true,
+                quiet: true,
+                planted: None,
+                features: BTreeMap::new(),
+                independent: Vec::new(),
+                settings: Vec::new(),
+            },
+            _lock: lock,
+        })
     }
 
     /// Returns true if this will be the first build, which takes minutes on a busy machine.
     pub fn is_new(&self) -> bool {
-        self.is_new
+        !self.package.copy_dir().exists()
     }
 
     pub fn reference(&self) -> &Sources {
@@ -95,102 +96,24 @@ impl Scratch {
 
     /// Returns a directory for programs that the next build must not overwrite.
     pub fn programs_dir(&self) -> PathBuf {
-        self.workspace.join("kept")
+        self.package
+            .build_dir
+            .join("mutants")
+            .join(self.package.lab())
+            .join("kept")
     }
 
-    /// Writes `sources` to the workspace, and returns the package to build.
-    pub fn write_sources(&self, sources: &Sources) -> Result<Package, Error> {
-        skeleton::lay(&self.package_dir, sources)?;
-        Ok(Package {
-            name: self.name.clone(),
-            root: self.root.clone(),
-            compiler_limits: self.compiler_limits,
-            dir: self.solution_dir.clone(),
-            workspace: self.workspace.join("Cargo.toml"),
-            build_dir: Some(self.build_dir.clone()),
-            parts: Part::for_lab(&self.root, &self.lab, &self.name, &self.package_dir),
-            single_program: true,
-            quiet: true,
-            planted: None,
-            features: BTreeMap::new(),
-            independent: Vec::new(),
-            settings: Vec::new(),
-        })
+    /// Returns the package that has `sources` in place of the reference.
+    pub fn package(&self, sources: &Sources) -> Package {
+        let mut workspace = self.tests.clone();
+        workspace.add_sources(&code_dir(self.package.lab()), sources.clone(), &[]);
+        Package {
+            code: Code::Prepared(Arc::new(workspace)),
+            ..self.package.clone()
+        }
     }
 }
 
-/// Writes the file, unless it already has this content.
-pub fn write_if_changed(path: &Path, text: &str) -> Result<(), Error> {
-    if fs::read(path).is_ok_and(|old| old == text.as_bytes()) {
-        return Ok(());
-    }
-    fs::write(path, text).map_err(Error::file("write", path))
-}
-
-/// Adapts the workbook's root manifest so that the copy is its only member.
-fn workspace_manifest(root: &Path, lab: &str) -> Result<String, Error> {
-    let mut table = read_table(&root.join("Cargo.toml"))?;
-    if let Some(Value::Table(workspace)) = table.get_mut("workspace") {
-        workspace.insert(
-            "members".into(),
-            Value::Array(vec![format!("solutions/{lab}").into()]),
-        );
-        workspace.remove("default-members");
-        workspace.remove("exclude");
-        make_paths_absolute(workspace, root);
-    }
-
-    // Nobody debugs a mutant, and linking takes most of its build time.
-    set(&mut table, &["profile", build_folder::PROFILE, "debug"], 0);
-
-    // A learner's code doesn't have the reference's assertions, so the tests have to catch each bug
-    // without them. This also replaces `incremental = false`, because here the reference changes
-    // from build to build.
-    let package = format!("{lab}-solution");
-    let key = ["profile", build_folder::PROFILE, "package", &package];
-    set(&mut table, &key, toml::toml! { debug-assertions = false });
-    Ok(table.to_string())
-}
-
-/// Adapts the solution's manifest so that it only builds the library and the tests.
-fn package_manifest(solution: &Path, graded: &Path, own_tests: &Path) -> Result<String, Error> {
-    let mut table = read_table(&solution.join("Cargo.toml"))?;
-
-    // Only use the dev-dependencies of the graded tests. A learner's machine may not have any other
-    // crates, or a network connection.
-    if let Some(mut needed) = read_table(&graded.join("Cargo.toml"))?.remove("dev-dependencies") {
-        if let Value::Table(needed) = &mut needed {
-            make_paths_absolute(needed, graded);
-        }
-        table.insert("dev-dependencies".into(), needed);
-    }
-
-    for name in ["bin", "example", "bench"] {
-        table.remove(name);
-    }
-    for name in ["autobins", "autoexamples", "autobenches", "autotests"] {
-        set(&mut table, &["package", name], false);
-    }
-    for name in ["dependencies", "dev-dependencies", "build-dependencies"] {
-        if let Some(Value::Table(dependencies)) = table.get_mut(name) {
-            make_paths_absolute(dependencies, solution);
-        }
-    }
-
-    let mut tests = match table.remove("test") {
-        Some(Value::Array(tests)) => tests,
-        _ => Vec::new(),
-    };
-    for test in &mut tests {
-        if let Value::Table(test) = test {
-            make_paths_absolute(test, solution);
-        }
-    }
-    if own_tests.is_file() {
-        let mut target = toml::toml! { name = "mine" };
-        set(&mut target, &["path"], own_tests.display().to_string());
-        tests.push(Value::Table(target));
-    }
-    table.insert("test".into(), Value::Array(tests));
-    Ok(table.to_string())
+fn code_dir(lab: &str) -> String {
+    format!("solutions/{lab}")
 }

@@ -5,7 +5,7 @@ use crate::exec::launcher;
 use crate::exec::process::{End, classify_exit, own_group};
 use crate::exec::temporary::{self, PrivateDir};
 use crate::limits::Limits;
-use lab::error::Error;
+use lab_base::error::Error;
 use std::fs::{File, OpenOptions};
 use std::io::Read;
 use std::path::Path;

@@ -13,7 +13,7 @@
 use crate::exec::guard::{self, Guard};
 use crate::exec::{process, sandbox, temporary};
 use crate::limits::Limits;
-use lab::error::Error;
+use lab_base::error::Error;
 #[cfg(unix)]
 use rustix::process::{Resource, Rlimit, setrlimit};
 use std::ffi::OsString;

@@ -12,7 +12,7 @@ mod users;
 use crate::exec::process::End;
 use crate::exec::temporary;
 use access::Access;
-use lab::error::Error;
+use lab_base::error::Error;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
 use std::io::Write;
@@ -237,7 +237,7 @@ pub fn wrap_compiler(compiler: Command) -> io::Result<Command> {
         return Ok(compiler);
     };
     let mut arguments: Vec<OsString> = compiler.get_args().map(OsString::from).collect();
-    let Some(access) = Access::for_compiler(&sandbox.workbook, &mut arguments)? else {
+    let Some(access) = Access::for_compiler(&mut arguments)? else {
         return Ok(compiler);
     };
 

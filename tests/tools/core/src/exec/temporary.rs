@@ -4,7 +4,7 @@
 //! compiler, the tests and the runner all need the system's temporary directory. If it's unusable,
 //! we report that as an error instead of failing a test.
 
-use lab::error::Error;
+use lab_base::error::Error;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io;

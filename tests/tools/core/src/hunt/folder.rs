@@ -9,9 +9,10 @@ use crate::protocol::Regressions;
 use crate::source::{backup, learner_sources};
 use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::{Workbook, durable, generated};
-use lab::error::Error;
-use lab::skeleton::{self, Sources};
-use lab::{notes, portable, sha256};
+use lab_base::error::Error;
+use lab_base::{notes, portable};
+use lab_source::file_list;
+use lab_source::skeleton::{self, Sources};
 use std::fs;
 use std::path::Path;
 
@@ -29,6 +30,8 @@ pub(super) fn prepare(workbook: &Workbook, hunt: &Hunt, lab: &Lab) -> Result<(),
         write_code(workbook, hunt)?;
     }
     manifests::write(workbook, hunt)?;
+    let package_dir = hunt.package_dir(root);
+    fs::create_dir_all(&package_dir).map_err(Error::file("create", &package_dir))?;
     if !code_dir.join("README.md").exists() {
         generated::write(&code_dir, &("README.md".into(), readme(hunt)))?;
     }
@@ -79,7 +82,7 @@ pub fn note_if_outdated(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
 
 fn stamp(buggy: &Sources) -> generated::Generated {
     let text: String = buggy.values().map(String::as_str).collect();
-    (STAMP_FILE.into(), sha256::hex(text.as_bytes()))
+    (STAMP_FILE.into(), file_list::sha256(text.as_bytes()))
 }
 
 fn readme(hunt: &Hunt) -> String {

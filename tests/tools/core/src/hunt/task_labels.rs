@@ -1,6 +1,6 @@
 //! Removes task numbers from a hunt's code, where they would lead straight to the bug.
 
-use lab::rust_text::tokens;
+use lab_source::rust_text::tokens;
 
 /// Removes the task labels from doc comments, and the references to tasks from string literals.
 pub fn remove(source: &str) -> String {

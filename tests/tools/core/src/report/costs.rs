@@ -7,7 +7,7 @@
 //! ```
 
 use crate::protocol::Cost;
-use lab::style::visible;
+use lab_base::style::visible;
 
 /// Returns a table with one row per cost. With `show_stars`, a cost that clearly beats all of our
 /// designs ([`Cost::beats_all`]) gets a star.

@@ -15,8 +15,8 @@ use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::points::Points;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use crate::workbook::{Workbook, results};
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use std::cell::Cell;
 use std::iter::once;
 use std::path::Path;
@@ -356,7 +356,7 @@ fn run_one(
     })?;
     let (verdict, message) = evidence.own_verdict();
 
-    let root = lab::portable::slashed(&package.root);
+    let root = lab_base::portable::slashed(&package.root);
     let relative_to_root = |location: &str| {
         location
             .trim_start_matches(&root)

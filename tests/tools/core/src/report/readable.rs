@@ -2,7 +2,7 @@
 //! codes of invariants.
 
 use crate::console;
-use lab::{style, wrap};
+use lab_base::{style, wrap};
 
 /// Wraps `text` at word boundaries to fit the terminal.
 pub fn wrap_to_terminal(text: &str) -> String {

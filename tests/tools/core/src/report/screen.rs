@@ -10,8 +10,8 @@ use crate::report::costs;
 use crate::report::readable::{is_code, without_codes, wrap_to_terminal};
 use crate::run::regressions::fault_count;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
-use lab::style::{self, Color, paint};
-use lab::wrap::{self, indented};
+use lab_base::style::{self, Color, paint};
+use lab_base::wrap::{self, indented};
 
 /// How much output we show for a test that failed, or that ran by itself.
 const MAX_OUTPUT_LINES: usize = 200;

@@ -9,8 +9,8 @@ use crate::exec::capture::ProcessOutput;
 use crate::exec::process::{self, End, PANIC_EXIT_CODE, SIGKILL};
 use crate::protocol::{self, Record};
 use crate::workbook::verdict::{Verdict, machine};
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use std::fs;
 use std::path::Path;
 

@@ -129,7 +129,7 @@ stack backtrace:
    0: core::panicking::panic_fmt
              at /rustc/5980/library/core/src/panicking.rs:80:14
    1: retry<alloc::string::String>
-             at /labs/rpc/tests/graded/rpc/../../../labs/rpc/src/client.rs:9:5
+             at /labs/rpc/target/lab/1/lab-copies/rpc-lab/labs/rpc/src/client.rs:9:5
    2: <dist_rpc::client::Client as node::Node>::on_timer
              at C:\my clone\labs\rpc\src\client.rs:47
    3: {closure#0}

@@ -7,8 +7,8 @@
 use crate::protocol::{Regression, Regressions};
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use crate::workbook::{Workbook, durable};
-use lab::error::Error;
-use lab::notes;
+use lab_base::error::Error;
+use lab_base::notes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sim_trace::renamed::current_name;
@@ -29,7 +29,7 @@ pub struct Failure {
     /// don't have it.
     #[serde(default)]
     pub result: Option<TestResult>,
-    /// The `freshness::content_hash` of the code that failed.
+    /// The `Package::code_hash` of the code that failed.
     #[serde(default)]
     pub code: Option<u64>,
 }

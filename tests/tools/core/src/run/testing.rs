@@ -11,6 +11,7 @@ mod stage;
 pub use packages::{Side, package, proofs};
 
 use crate::build::cargo::{self, Built, Package};
+use crate::build::lab_copy::ALL_STAGES_TARGET;
 use crate::build::paths;
 use crate::exec::capture;
 use crate::exec::process::End;
@@ -22,7 +23,7 @@ use crate::run::trace;
 use crate::workbook::manifest::{Kind, Lab, Stage, Test};
 use crate::workbook::points::Points;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
-use lab::error::Error;
+use lab_base::error::Error;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -44,8 +45,6 @@ pub fn run_stages(
     };
     Ok((results, built))
 }
-
-const ALL_STAGES_TARGET: &str = "stages";
 
 /// Builds the test programs of the stages.
 pub fn build(package: &Package, stages: &[&Stage], cancel: &AtomicBool) -> Result<Built, Error> {

@@ -4,7 +4,7 @@
 //! we rename that to `TEST.json`.
 
 use crate::workbook::Workbook;
-use lab::error::Error;
+use lab_base::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -32,7 +32,7 @@ pub fn partial_failure_path(dir: &Path, test: &str) -> PathBuf {
 /// Keeps the trace that `test` just wrote as its latest failure.
 pub fn keep_failure(dir: &Path, test: &str) {
     let kept = dir.join(format!("{test}.json"));
-    if lab::portable::rename(&partial_failure_path(dir, test), &kept).is_err() {
+    if lab_base::portable::rename(&partial_failure_path(dir, test), &kept).is_err() {
         // Unit tests, for example, don't write a trace. An older one would be misleading.
         let _ = fs::remove_file(&kept);
     }

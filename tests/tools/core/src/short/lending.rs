@@ -7,10 +7,11 @@
 //! is the learner's.
 
 use crate::text::remarks::without_remarks;
-use lab::portable::slashed;
-use lab::rust_text::{code_only, comments, words};
-use lab::skeleton::{self, Sources, Task};
-use lab::{markers, sha256};
+use lab_base::portable::slashed;
+use lab_source::file_list;
+use lab_source::markers;
+use lab_source::rust_text::{code_only, comments, words};
+use lab_source::skeleton::{self, Sources, Task};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -230,7 +231,7 @@ fn hash(body: &str) -> String {
 fn hash_without(body: &str, ignored: &[&str]) -> String {
     let mut words = words(body);
     words.retain(|word| !ignored.contains(word));
-    sha256::hex(words.join(" ").as_bytes())[..HASH_DIGITS].to_string()
+    file_list::sha256(words.join(" ").as_bytes())[..HASH_DIGITS].to_string()
 }
 
 /// Returns the innermost block around `offset`, including its braces. Returns `None` if the braces

@@ -6,10 +6,10 @@
 //! in, so callers may have to leave those out.
 
 use crate::text::function_path;
-use lab::error::Error;
-use lab::markers;
-use lab::rust_text::words;
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
+use lab_source::markers;
+use lab_source::rust_text::words;
+use lab_source::skeleton::{self, Sources};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};

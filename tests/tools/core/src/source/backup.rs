@@ -3,9 +3,10 @@
 use crate::source::learner_sources::{self, Files};
 use crate::workbook::manifest::Lab;
 use crate::workbook::{Workbook, merge_base};
-use lab::error::Error;
-use lab::skeleton::{self, Sources};
-use lab::{modules, style};
+use lab_base::error::Error;
+use lab_base::style;
+use lab_source::modules;
+use lab_source::skeleton::{self, Sources};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};

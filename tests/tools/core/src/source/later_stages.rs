@@ -4,8 +4,8 @@
 //! starter code can only be kept or reset as a whole.
 
 use crate::workbook::manifest::Lab;
-use lab::markers;
-use lab::skeleton::{self, Sources};
+use lab_source::markers;
+use lab_source::skeleton::{self, Sources};
 use std::path::Path;
 
 /// Returns `reference` with the tasks after `stage` unsolved, except in [`inseparable`] files.

@@ -5,9 +5,9 @@
 //! to editors and version control, so we leave them alone.
 
 use crate::workbook::durable;
-use lab::error::Error;
-use lab::modules;
-use lab::skeleton::Sources;
+use lab_base::error::Error;
+use lab_source::modules;
+use lab_source::skeleton::Sources;
 use std::collections::BTreeMap;
 use std::fs::{self, FileType};
 use std::io::{self, ErrorKind};
@@ -191,7 +191,7 @@ fn ensure_real_dir(src: &Path) -> Result<(), Error> {
     fs::create_dir_all(&copied).map_err(Error::file("create", &copied))?;
 
     remove_link(src).map_err(Error::file("remove", src))?;
-    lab::portable::rename(&copied, src).map_err(Error::file("create", src))?;
+    lab_base::portable::rename(&copied, src).map_err(Error::file("create", src))?;
     fs::remove_dir_all(&staging).map_err(Error::file("remove", &staging))
 }
 

@@ -3,8 +3,8 @@
 //! We follow imports and aliases, so that it doesn't matter what the code calls the clock.
 
 use crate::text::paths;
-use lab::rust_text::code_only;
-use lab::skeleton::Sources;
+use lab_source::rust_text::code_only;
+use lab_source::skeleton::Sources;
 use std::collections::BTreeSet;
 use std::path::Path;
 

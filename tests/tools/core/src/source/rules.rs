@@ -11,10 +11,10 @@
 use super::{learner_sources, real_clocks};
 use crate::workbook::Workbook;
 use crate::workbook::manifest::{Lab, Stage};
-use lab::modules;
-use lab::portable::slashed;
-use lab::rust_text::{code_only, tokens};
-use lab::skeleton::Sources;
+use lab_base::portable::slashed;
+use lab_source::modules;
+use lab_source::rust_text::{code_only, tokens};
+use lab_source::skeleton::Sources;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 

@@ -5,7 +5,7 @@
 //! across several lines. Find the matches with [`Edit::find_matches`], and pass one to
 //! [`Edit::apply`].
 
-use lab::rust_text::{tokens, words};
+use lab_source::rust_text::{tokens, words};
 use std::ops::Range;
 
 /// The kind of a line in a diff, as given by its first character.

@@ -1,7 +1,7 @@
 //! Finds functions in a source file by path, such as `LockTable::renew` for a method or
 //! `first_line` for a free function. Modules aren't part of the path.
 
-use lab::rust_text::{functions, tokens};
+use lab_source::rust_text::{functions, tokens};
 use std::ops::Range;
 
 /// Returns the byte range of each function called `path`, from `fn` to the end of its body. There

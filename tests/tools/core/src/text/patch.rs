@@ -1,26 +1,40 @@
-//! Parses and applies unified diffs.
+//! Parses and applies the diffs that describe a planted mistake.
 //!
-//! A bug's diff should keep working as the reference solution changes. We therefore find a hunk by
-//! its text, and only use its line number to choose among several matches. If the text isn't there,
-//! we ignore comments and formatting, and then the code has to match exactly once.
-//! [`Patch::matches_exactly`] tells whether a diff still matches without that fallback.
+//! A hunk's header says where to look. A page that readers see uses a unified diff's headers, and
+//! other files name a file in `src` and optionally a function:
+//!
+//! ```text
+//! --- a/solutions/toy/src/counter.rs
+//! +++ b/solutions/toy/src/counter.rs
+//! @@ -12,5 +12,6 @@                     or     @@ counter.rs Counter::add
+//! ```
+//!
+//! A diff should keep working as the reference solution changes. We therefore find a hunk by its
+//! text, and only use a line number to choose among several matches. If there's no line number, or
+//! the text isn't there, we ignore comments and formatting, and the code has to match exactly once.
 
 use crate::text::edit::{Edit, Mark, Tokens, split_into_runs};
-use lab::skeleton::Sources;
+use crate::text::function_path;
+use lab_base::portable::slashed;
+use lab_source::skeleton::Sources;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 pub struct Patch {
-    files: Vec<FilePatch>,
-}
-
-struct FilePatch {
-    path: PathBuf,
     hunks: Vec<Hunk>,
 }
 
+/// Where a hunk applies.
+#[derive(Clone)]
+struct Location {
+    file: PathBuf,
+    function: Option<String>,
+    /// The 0-based start line, according to a unified diff's header.
+    line: Option<usize>,
+}
+
 struct Hunk {
-    /// The 0-based start line, according to the header.
-    line: usize,
+    location: Location,
     /// Context and removed lines.
     old: Vec<String>,
     /// Context and added lines.
@@ -29,169 +43,183 @@ struct Hunk {
     changed_lines: usize,
 }
 
+/// A line number, counted from 1, and a message.
+pub type ParseError = (usize, String);
+
 impl Patch {
-    /// Parses a diff whose paths start with `prefix`, such as `solutions/lock`, and makes them
-    /// relative to it. An error has a 1-based line number in `text` and a message.
-    pub fn parse(text: &str, prefix: &str) -> Result<Patch, (usize, String)> {
-        let mut files: Vec<FilePatch> = Vec::new();
-        let lines: Vec<&str> = text.lines().collect();
-        let mut index = 0;
-        while let Some(line) = lines.get(index) {
-            let fail = |message: &str| Err((index + 1, message.to_string()));
-            if let Some(old) = line.strip_prefix("--- ") {
-                let new = lines
-                    .get(index + 1)
-                    .and_then(|line| line.strip_prefix("+++ "));
-                let Some(path) = new.and_then(|new| parse_path(old, new, prefix)) else {
-                    return fail(&format!(
+    /// Parses a diff. The paths in a unified diff start with `prefix`, such as `solutions/lock`, and
+    /// are made relative to it.
+    pub fn parse(text: &str, prefix: &str) -> Result<Patch, ParseError> {
+        let lines: Vec<(&str, usize)> = text.lines().zip(1..).collect();
+        let is_header = |line: &str| line.starts_with("@@ ") || line.starts_with("--- ");
+        let mut hunks = Vec::new();
+        let mut file = None;
+        for section in lines.chunk_by(|_, (next, _)| !is_header(next)) {
+            let ((header, number), body) = (section[0], &section[1..]);
+            let fail = |message: &str| (number, message.to_string());
+
+            if let Some(old) = header.strip_prefix("--- ") {
+                file = Some(parse_path(old, body, prefix).ok_or_else(|| {
+                    fail(&format!(
                         "expected `--- a/{prefix}/…` and `+++ b/{prefix}/…` with the same path"
-                    ));
+                    ))
+                })?);
+            } else if let Some(numbers) = header.strip_prefix("@@ -") {
+                let line = numbers
+                    .split([',', ' '])
+                    .next()
+                    .and_then(|line| line.parse::<usize>().ok());
+                let line =
+                    line.ok_or_else(|| fail("expected a hunk header such as `@@ -12,5 +12,6 @@`"))?;
+                let location = Location {
+                    file: file
+                        .clone()
+                        .ok_or_else(|| fail("a hunk before any `---` line"))?,
+                    function: None,
+                    line: Some(line.saturating_sub(1)),
                 };
-                files.push(FilePatch {
-                    path,
-                    hunks: Vec::new(),
-                });
-                index += 2;
-            } else if line.starts_with("@@ ") {
-                let Some(file) = files.last_mut() else {
-                    return fail("a hunk before any `---` line");
-                };
-                let (hunk, end) = parse_hunk(&lines, index)?;
-                file.hunks.push(hunk);
-                index = end;
+                hunks.push(Hunk::parse(location, body, number)?);
             } else {
-                return fail("expected `---`, `@@` or a line of a hunk");
+                let location = parse_location(header)
+                    .ok_or_else(|| fail("expected `@@ FILE FUNCTION` above the changed lines"))?;
+                // Here an empty line separates two changes.
+                for change in body.split(|(line, _)| line.is_empty()) {
+                    if let Some((_, first)) = change.first() {
+                        hunks.push(Hunk::parse(location.clone(), change, *first)?);
+                    }
+                }
             }
         }
 
-        if files.iter().all(|file| file.hunks.is_empty()) {
-            return Err((1, "the diff has no hunk".into()));
+        if hunks.is_empty() {
+            return Err((1, "the diff changes nothing".into()));
         }
-        Ok(Patch { files })
+        Ok(Patch { hunks })
     }
 
     /// Counts the changed lines. A removed line and its replacement count as one.
     pub fn changed_lines(&self) -> usize {
-        self.files
-            .iter()
-            .flat_map(|file| &file.hunks)
-            .map(|hunk| hunk.changed_lines)
-            .sum()
+        self.hunks.iter().map(|hunk| hunk.changed_lines).sum()
     }
 
     /// Applies the patch in place. An error says what didn't match, and may leave `sources` partly
     /// patched.
     pub fn apply(&self, sources: &mut Sources) -> Result<(), String> {
-        for file in &self.files {
-            let Some(text) = sources.get_mut(&file.path) else {
-                return Err(format!("there is no {}", file.path.display()));
+        for hunk in &self.hunks {
+            let file = &hunk.location.file;
+            let Some(text) = sources.get_mut(file) else {
+                return Err(format!("there is no {}", slashed(file)));
             };
-            for hunk in &file.hunks {
-                *text = hunk.apply(text, &file.path)?;
-            }
+            *text = hunk.apply(text)?;
         }
         Ok(())
     }
 
     /// Returns true if every hunk matches `sources` exactly, including comments.
     pub fn matches_exactly(&self, sources: &Sources) -> bool {
-        self.files.iter().all(|file| {
-            let text = sources.get(&file.path).map_or("", String::as_str);
-            let lines: Vec<&str> = text.lines().collect();
-            file.hunks.iter().all(|hunk| {
-                lines
-                    .windows(hunk.old.len())
-                    .any(|window| window == hunk.old)
-            })
+        self.hunks.iter().all(|hunk| {
+            let text = sources.get(&hunk.location.file).map_or("", String::as_str);
+            !hunk
+                .exact_matches(&text.lines().collect::<Vec<_>>())
+                .is_empty()
         })
     }
 
     /// Returns the files that the patch changes.
     pub fn paths(&self) -> impl Iterator<Item = &Path> {
-        self.files.iter().map(|file| file.path.as_path())
+        let files = self.hunks.iter().map(|hunk| hunk.location.file.as_path());
+        files.collect::<BTreeSet<_>>().into_iter()
     }
 }
 
-/// Returns the path that both file headers name, relative to `prefix`.
-fn parse_path(old: &str, new: &str, prefix: &str) -> Option<PathBuf> {
+/// Returns the path that both file headers name, relative to `prefix`. `rest` has the `+++` line.
+fn parse_path(old: &str, rest: &[(&str, usize)], prefix: &str) -> Option<PathBuf> {
+    let [(new, _)] = rest else {
+        return None;
+    };
     let path = old.trim_end().strip_prefix("a/")?;
-    if new.trim_end().strip_prefix("b/")? != path {
+    if new.trim_end().strip_prefix("+++ b/")? != path {
         return None;
     }
     let inside = path.strip_prefix(prefix)?.strip_prefix('/')?;
     Some(PathBuf::from(inside))
 }
 
-/// Parses the hunk whose `@@` line is at index `header`. Also returns the index after its end.
-fn parse_hunk(lines: &[&str], header: usize) -> Result<(Hunk, usize), (usize, String)> {
-    let Some(line) = parse_start_line(lines[header]) else {
-        return Err((
-            header + 1,
-            "expected a hunk header such as `@@ -12,5 +12,6 @@`".into(),
-        ));
-    };
-
-    let body = lines[header + 1..]
-        .iter()
-        .take_while(|line| !line.starts_with("@@ ") && !line.starts_with("--- "));
-    let mut marked = Vec::new();
-    for (line, line_number) in body.zip(header + 2..) {
-        let Some(part) = Mark::split(line) else {
-            return Err((
-                line_number,
-                "each line of a hunk must start with a space, - or +".into(),
-            ));
-        };
-        marked.push(part);
-    }
-
-    let edit = Edit::new(marked.iter().copied());
-    if edit.matches_anywhere() {
-        return Err((
-            header + 1,
-            "a hunk without context could match anywhere: add a line of code".into(),
-        ));
-    }
-
-    let without = |mark: Mark| -> Vec<String> {
-        marked
-            .iter()
-            .filter(|(kind, _)| *kind != mark)
-            .map(|(_, code)| code.to_string())
-            .collect()
-    };
-    let changed_lines = split_into_runs(&marked).map(|run| {
-        let count = |wanted| run.iter().filter(|(mark, _)| *mark == wanted).count();
-        std::cmp::max(count(Mark::Removed), count(Mark::Added))
-    });
-    let hunk = Hunk {
-        line: line.saturating_sub(1),
-        old: without(Mark::Added),
-        new: without(Mark::Removed),
-        changed_lines: changed_lines.sum(),
-        edit,
-    };
-    Ok((hunk, header + 1 + marked.len()))
-}
-
-fn parse_start_line(header: &str) -> Option<usize> {
-    let numbers = header.strip_prefix("@@ -")?;
-    numbers.split([',', ' ']).next()?.parse().ok()
+/// Parses `@@ FILE [FUNCTION]`.
+fn parse_location(header: &str) -> Option<Location> {
+    let mut words = header.strip_prefix("@@ ")?.split_whitespace();
+    Some(Location {
+        file: Path::new("src").join(words.next()?),
+        function: words.next().map(String::from),
+        line: None,
+    })
 }
 
 impl Hunk {
-    fn apply(&self, text: &str, path: &Path) -> Result<String, String> {
-        let lines: Vec<&str> = text.lines().collect();
-        let matches: Vec<usize> = (0..)
+    /// Parses a hunk's numbered `lines`. An error about all of them is reported at `start`.
+    fn parse(
+        location: Location,
+        lines: &[(&str, usize)],
+        start: usize,
+    ) -> Result<Hunk, ParseError> {
+        let marked = lines
+            .iter()
+            .map(|(line, number)| Mark::split(line).ok_or(*number))
+            .collect::<Result<Vec<_>, _>>()
+            .map_err(|number| {
+                (
+                    number,
+                    "each line of a hunk must start with a space, - or +".into(),
+                )
+            })?;
+        let edit = Edit::new(marked.iter().copied());
+        if edit.matches_anywhere() {
+            return Err((
+                start,
+                "added lines need an existing line of code next to them".into(),
+            ));
+        }
+
+        let without = |mark: Mark| -> Vec<String> {
+            marked
+                .iter()
+                .filter(|(kind, _)| *kind != mark)
+                .map(|(_, code)| code.to_string())
+                .collect()
+        };
+        let changed_lines = split_into_runs(&marked).map(|run| {
+            let count = |wanted| run.iter().filter(|(mark, _)| *mark == wanted).count();
+            std::cmp::max(count(Mark::Removed), count(Mark::Added))
+        });
+        Ok(Hunk {
+            location,
+            old: without(Mark::Added),
+            new: without(Mark::Removed),
+            changed_lines: changed_lines.sum(),
+            edit,
+        })
+    }
+
+    /// Returns the index of the first line of each place where the hunk's text is in `lines`.
+    fn exact_matches(&self, lines: &[&str]) -> Vec<usize> {
+        (0..)
             .zip(lines.windows(self.old.len()))
             .filter(|(_, window)| *window == self.old)
             .map(|(start, _)| start)
-            .collect();
+            .collect()
+    }
+
+    fn apply(&self, text: &str) -> Result<String, String> {
+        let Some(line) = self.location.line else {
+            return self.apply_by_tokens(text);
+        };
+        let lines: Vec<&str> = text.lines().collect();
+        let matches = self.exact_matches(&lines);
         let start = match matches[..] {
-            [] => return self.apply_by_tokens(text, path),
+            [] => return self.apply_by_tokens(text),
             [only] => only,
-            _ if matches.contains(&self.line) => self.line,
-            _ => return Err(self.ambiguity_error(path, matches.len())),
+            _ if matches.contains(&line) => line,
+            _ => return Err(self.ambiguity_error(matches.len())),
         };
 
         let new = self.new.iter().map(String::as_str);
@@ -201,29 +229,53 @@ impl Hunk {
         Ok(all.join("\n") + "\n")
     }
 
-    /// Applies the hunk by matching only its code, for when comments or formatting have changed.
-    fn apply_by_tokens(&self, text: &str, path: &Path) -> Result<String, String> {
-        let source = Tokens::new(text);
-        let everywhere = 0..text.len();
-        match self.edit.find_matches(&source, &everywhere)[..] {
-            [only] => Ok(self.edit.apply(&source, only)),
-            [] => Err(match self.edit.missing_line(&source, &[everywhere]) {
-                Some(line) => format!("{} has no line `{line}`", path.display()),
+    /// Applies the hunk by matching only its code.
+    fn apply_by_tokens(&self, text: &str) -> Result<String, String> {
+        let location = self.describe_location();
+        let scopes = match &self.location.function {
+            None => std::iter::once(0..text.len()).collect(),
+            Some(path) => function_path::named(text, path),
+        };
+        if scopes.is_empty() {
+            return Err(format!("there is no {location}"));
+        }
+
+        let tokens = Tokens::new(text);
+        let matches: Vec<usize> = scopes
+            .iter()
+            .flat_map(|scope| self.edit.find_matches(&tokens, scope))
+            .collect();
+        match matches[..] {
+            [only] => Ok(self.edit.apply(&tokens, only)),
+            [] => Err(match self.edit.missing_line(&tokens, &scopes) {
+                Some(line) => format!("{location} has no line `{line}`"),
                 None => format!(
-                    "{} has all lines of the hunk at line {}, but not in this order",
-                    path.display(),
-                    self.line + 1
+                    "{location} has the lines of `{}`, but not consecutively",
+                    self.summary()
                 ),
             }),
-            ref several => Err(self.ambiguity_error(path, several.len())),
+            _ => Err(self.ambiguity_error(matches.len())),
         }
     }
 
-    fn ambiguity_error(&self, path: &Path, matches: usize) -> String {
+    fn describe_location(&self) -> String {
+        let file = slashed(&self.location.file);
+        match &self.location.function {
+            Some(path) => format!("`{path}` in {file}"),
+            None => file,
+        }
+    }
+
+    /// Returns the hunk's first line, to tell it from the other hunks.
+    fn summary(&self) -> String {
+        format!("{}…", self.old.first().map_or("", |line| line.trim()))
+    }
+
+    fn ambiguity_error(&self, matches: usize) -> String {
         format!(
-            "{}: the hunk at line {} fits {matches} places: give it more context",
-            path.display(),
-            self.line + 1
+            "in {}, `{}` fits {matches} places: add a neighboring line as context",
+            self.describe_location(),
+            self.summary()
         )
     }
 }

@@ -3,7 +3,7 @@
 //! For example, after `use std::time::Instant as Clock`, the path `Clock::now` may mean
 //! `std::time::Instant::now`. This is an approximation that ignores scopes and macros.
 
-use lab::rust_text::tokens;
+use lab_source::rust_text::tokens;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::Peekable;
 

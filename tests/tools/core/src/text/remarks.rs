@@ -3,7 +3,7 @@
 //! They explain how the code is supposed to work, so they could give away the bug in a hunt, or a
 //! learner's own task in the short course.
 
-use lab::rust_text::{code_only, comments, functions};
+use lab_source::rust_text::{code_only, comments, functions};
 use std::ops::Range;
 
 /// Removes plain comments and debug assertions. Doc comments stay, unless they're inside a

@@ -3,7 +3,7 @@
 //! A handout records its assignment in `catalogue.toml`, and each update adds to that.
 
 use super::stage_set::StageSet;
-use lab::error::Error;
+use lab_base::error::Error;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -84,7 +84,7 @@ impl Assignments {
         if !date.is_empty() {
             parts.push(format!("by {date}"));
         }
-        Some(lab::style::visible(&format!(
+        Some(lab_base::style::visible(&format!(
             "Due now: {}",
             parts.join(", ")
         )))

@@ -7,8 +7,8 @@
 use crate::text::patch::Patch;
 use crate::workbook::Workbook;
 use crate::workbook::manifest::{Lab, Stage, line_of};
-use lab::error::Error;
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
+use lab_source::skeleton::{self, Sources};
 use std::cmp::Ordering;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -73,7 +73,7 @@ impl Variant {
                 let mut sources = reference.clone();
                 patch.apply(&mut sources).map(|()| sources)
             }
-            Change::Files(files) => Ok(lab::route::overlay(reference, files.clone())),
+            Change::Files(files) => Ok(lab_source::route::overlay(reference, files.clone())),
         }
     }
 }
@@ -241,7 +241,7 @@ impl<'t> Page<'t> {
     }
 
     fn read_diff(&mut self) -> Result<(), Error> {
-        let mut blocks = lab::fences::diffs(self.text);
+        let mut blocks = lab_base::fences::diffs(self.text);
         let Some(block) = blocks.next() else {
             return Err(self.error(
                 1,

@@ -9,14 +9,13 @@ pub mod version;
 
 use crate::workbook::Workbook;
 use crate::workbook::durable;
-use lab::archive;
-use lab::error::Error;
-pub use lab::file_list::LIST;
-use lab::file_list::{self, Hashes};
-pub use lab::root::{HANDED_OUT, is_handed_out};
+use lab_base::error::Error;
+pub use lab_base::root::{HANDED_OUT, is_handed_out};
+use lab_source::contents;
+pub use lab_source::file_list::LIST;
+use lab_source::file_list::{self, Hashes};
 use skeletons::Skeletons;
 use std::collections::BTreeSet;
-use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -171,7 +170,7 @@ fn parse<T: FromIterator<(String, String)>>(path: &Path, text: &str) -> Result<T
 }
 
 fn all_hashes(root: &Path) -> Result<Hashes, Error> {
-    let mut others = archive::of_folder(root).map_err(Error::file("read", root))?;
+    let mut others = contents::of_folder(root).map_err(Error::file("read", root))?;
     others.retain(|path, _| !affects_results(path));
     let mut all = hashes_affecting_results(root)?;
     all.extend(file_list::hashes(&others));
@@ -197,7 +196,7 @@ fn hashes_affecting_results(root: &Path) -> Result<Hashes, Error> {
         };
         let parts: Vec<_> = relative.iter().map(|part| part.to_string_lossy()).collect();
         let name = parts.join("/");
-        if name != LIST && name != UNLISTED_LEGACY_FILE && !archive::is_hidden_test(relative) {
+        if name != LIST && name != UNLISTED_LEGACY_FILE && !contents::is_hidden_test(relative) {
             hashes.insert(name, hash_file(&file));
         }
     }
@@ -209,40 +208,9 @@ fn hashes_affecting_results(root: &Path) -> Result<Hashes, Error> {
 pub fn files_below(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
     let mut files = Vec::new();
     for path in paths {
-        if path.is_file() {
-            files.push(path.clone());
-        } else {
-            collect_files(path, &mut files)?;
-        }
+        files.extend(contents::files_below(path).map_err(Error::file("read", path))?);
     }
     Ok(files)
-}
-
-fn collect_files(dir: &Path, files: &mut Vec<PathBuf>) -> Result<(), Error> {
-    let entries = match fs::read_dir(dir) {
-        Ok(entries) => entries,
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-        Err(error) => return Err(Error::file("read", dir)(error)),
-    };
-    for entry in entries {
-        let entry = entry.map_err(Error::file("read", dir))?;
-        let name = entry.file_name();
-        let name = name.to_string_lossy();
-        if archive::is_left_behind(dir, &name) {
-            continue;
-        }
-
-        let kind = entry
-            .file_type()
-            .map_err(Error::file("read", &entry.path()))?;
-        // A symlink to a directory is listed, not followed.
-        if kind.is_dir() {
-            collect_files(&entry.path(), files)?;
-        } else {
-            files.push(entry.path());
-        }
-    }
-    Ok(())
 }
 
 /// Hashes a file. If it's unreadable, returns a placeholder that can't match any hash.
@@ -258,37 +226,12 @@ fn read_regular_file(file: &Path) -> Option<Vec<u8>> {
 
 /// Hashes `bytes` with CRLF replaced by LF, because git may have converted the line endings.
 pub fn hash_of(bytes: &[u8]) -> String {
-    let mut hash = hmac_sha256::Hash::new();
-    if bytes.windows(2).any(|pair| pair == b"\r\n") {
-        for (index, byte) in bytes.iter().enumerate() {
-            if !(*byte == b'\r' && bytes.get(index + 1) == Some(&b'\n')) {
-                hash.update([*byte]);
-            }
-        }
-    } else {
-        hash.update(bytes);
+    if !bytes.contains(&b'\r') {
+        return file_list::sha256(bytes);
     }
-    hex(&hash.finalize())
-}
-
-pub fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        // Writing to a `String` can't fail.
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_binary_file_of_any_length_is_listed_with_its_sha256() {
-        let bytes: Vec<u8> = (*b"\0\r\n").into_iter().chain(0..=255).collect();
-        for length in 0..bytes.len() {
-            let bytes = &bytes[..length];
-            assert_eq!(file_list::hash(bytes), hex(&hmac_sha256::Hash::hash(bytes)));
-        }
-    }
+    let unix: Vec<u8> = (0..bytes.len())
+        .filter(|index| !bytes[*index..].starts_with(b"\r\n"))
+        .map(|index| bytes[index])
+        .collect();
+    file_list::sha256(&unix)
 }

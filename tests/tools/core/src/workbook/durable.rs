@@ -1,8 +1,8 @@
 //! Atomic file replacement and locks between processes, so that a learner's files survive
 //! `kill -9`, a full disk, or two commands running at once.
 
-use lab::error::Error;
-use lab::notes;
+use lab_base::error::Error;
+use lab_base::notes;
 use std::fs::{self, File, TryLockError};
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -13,8 +13,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// writers share the temporary file, so they need a [`lock`].
 pub fn replace(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     let temp = temp_path(path);
-    let written = write_and_sync(&temp, bytes)
-        .and_then(|()| lab::portable::rename(&temp, path).map_err(Error::file("replace", path)));
+    let written = write_and_sync(&temp, bytes).and_then(|()| {
+        lab_base::portable::rename(&temp, path).map_err(Error::file("replace", path))
+    });
     if written.is_err() {
         // A partial file would take up space on a disk that may be full.
         let _ = fs::remove_file(&temp);

@@ -13,8 +13,8 @@ pub mod programs;
 
 use crate::workbook::manifest::{Lab, WHOLE_INTRODUCTION};
 use crate::workbook::{Workbook, standing};
-use lab::error::Error;
-use lab::route::Route;
+use lab_base::error::Error;
+use lab_source::route::Route;
 use std::fmt::Write;
 use std::fs;
 use std::path::Path;

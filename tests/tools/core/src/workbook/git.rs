@@ -1,7 +1,6 @@
 //! Runs git to read a workbook's history.
 
-use lab::archive::{self, Files};
-use lab::error::Error;
+use lab_base::error::Error;
 use std::path::Path;
 use std::process::Command;
 
@@ -17,15 +16,16 @@ pub fn is_repository(root: &Path) -> bool {
     root.join(".git").exists()
 }
 
-/// Reads the files of a commit or tree whose paths satisfy `wanted`.
-pub fn files(root: &Path, commit: &str, wanted: impl Fn(&str) -> bool) -> Result<Files, Error> {
-    let tar = output(root, &["archive", "--format=tar", commit])?;
-    archive::read(&tar, wanted).ok_or_else(|| {
-        Error::Environment(format!("git wrote a damaged archive of commit {commit}"))
-    })
+/// Returns the checked-out commit, if `root` is a clone and git is installed.
+pub fn head(root: &Path) -> Option<String> {
+    if !is_repository(root) {
+        return None;
+    }
+    run(root, &["rev-parse", "--verify", "HEAD"]).ok()
 }
 
-fn output(root: &Path, args: &[&str]) -> Result<Vec<u8>, Error> {
+/// Like [`run`], but returns the output as it is.
+pub fn output(root: &Path, args: &[&str]) -> Result<Vec<u8>, Error> {
     let git_error = |reason: &str| Error::Environment(format!("git {}: {reason}", args.join(" ")));
     let output = Command::new("git")
         .current_dir(root)

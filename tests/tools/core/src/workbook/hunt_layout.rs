@@ -40,7 +40,7 @@ impl Hunt {
         root.join(RUNS_DIR).join(&self.name)
     }
 
-    /// Returns the directory of the package that combines the hunt's code with the graded tests.
+    /// Returns the directory that the graded tests treat as their package's.
     pub(crate) fn package_dir(&self, root: &Path) -> PathBuf {
         self.runs_dir(root).join("labs").join(&self.lab)
     }

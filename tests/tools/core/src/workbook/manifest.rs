@@ -20,8 +20,8 @@ use crate::workbook::hint_rules::HintRules;
 use crate::workbook::limits_table::LimitsTable;
 use crate::workbook::points::Points;
 use crate::workbook::verdict::{as_name, as_sentence};
-use lab::error::Error;
-use lab::route::Route;
+use lab_base::error::Error;
+use lab_source::route::Route;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -240,7 +240,8 @@ impl Test {
     pub fn own(name: &str) -> Test {
         Test {
             name: name.to_string(),
-            title: None,
+            // The learner looks for the name that they typed, not for a sentence.
+            title: Some(name.to_string()),
             aliases: Vec::new(),
             invariant: String::new(),
             task: None,
@@ -429,6 +430,13 @@ pub fn read_lab(file: &Path) -> Result<Lab, Error> {
             line: 1,
             message: "`lab` must be the name of this directory, and `title` must not be empty"
                 .into(),
+        });
+    }
+    if let Some(first) = lab.server_stage.filter(|first| lab.stage(*first).is_none()) {
+        return Err(Error::Manifest {
+            file: file.to_path_buf(),
+            line: line_of(&text, text.find("server_stage").unwrap_or(0)),
+            message: format!("`server_stage` is {first}, but the lab has no such stage"),
         });
     }
     validate(&lab).map_err(|error| error.in_file(file, &text))?;

@@ -1,8 +1,8 @@
 //! Locates the starter code that a learner began a lab with. `cargo lab update` keeps it as a merge
 //! base until it can merge that lab.
 
-use lab::error::Error;
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
+use lab_source::skeleton::{self, Sources};
 use std::fs;
 use std::path::Path;
 

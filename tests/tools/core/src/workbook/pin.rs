@@ -10,8 +10,8 @@
 
 use crate::workbook::checksums::{self, version::Version};
 use crate::workbook::git;
-use lab::archive::{LEGACY_PIN, PIN};
-use lab::error::Error;
+use lab_base::error::Error;
+use lab_source::contents::{LEGACY_PIN, PIN};
 use std::path::Path;
 
 pub struct Pin {

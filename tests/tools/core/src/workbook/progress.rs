@@ -13,8 +13,8 @@ use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::points::Points;
 use crate::workbook::results;
 use crate::workbook::verdict::{StageResult, percent_after_hints};
-use lab::error::Error;
-use lab::route::Route;
+use lab_base::error::Error;
+use lab_source::route::Route;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs;
@@ -373,6 +373,6 @@ fn set_aside(path: &Path) -> Result<PathBuf, Error> {
         moved_to = path.with_extension(format!("damaged-{now}-{count}.json"));
     }
 
-    lab::portable::rename(path, &moved_to).map_err(Error::file("set aside", path))?;
+    lab_base::portable::rename(path, &moved_to).map_err(Error::file("set aside", path))?;
     Ok(moved_to)
 }

@@ -11,9 +11,9 @@ use crate::workbook::points::Points;
 use crate::workbook::progress::{Progress, StageId};
 use crate::workbook::standing;
 use crate::workbook::verdict::{LabResult, StageResult, TestResult, rename_tests};
-use lab::error::Error;
-use lab::notes;
-use lab::route::Route;
+use lab_base::error::Error;
+use lab_base::notes;
+use lab_source::route::Route;
 use serde::{Deserialize, Serialize};
 use std::fs;
 

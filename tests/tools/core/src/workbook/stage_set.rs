@@ -1,7 +1,7 @@
 //! A set of stage numbers, written as `1-3` or `1,2,5` in assignments and on the command line.
 
 use crate::workbook::manifest::Lab;
-use lab::error::Error;
+use lab_base::error::Error;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;

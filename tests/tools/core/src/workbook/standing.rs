@@ -5,9 +5,9 @@ use crate::workbook::manifest::{Lab, Stage, Step};
 use crate::workbook::points::Points;
 use crate::workbook::progress::{Loaded, Progress};
 use crate::workbook::{Workbook, bugs};
-use lab::error::Error;
-use lab::notes;
-use lab::route::Route;
+use lab_base::error::Error;
+use lab_base::notes;
+use lab_source::route::Route;
 
 /// Returns the points earned in `stage`, including those from the learner's own tests.
 pub fn stage_points(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: &Stage) -> Points {
@@ -280,7 +280,7 @@ pub fn warn(loaded: Loaded) -> Progress {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use lab::position::Position;
+    use lab_base::position::Position;
     use std::path::Path;
 
     /// The `lab` package has no TOML parser, but still has to find the same chapters as we do.

@@ -1,7 +1,7 @@
 //! Helpers for editing a `Cargo.toml` as an untyped TOML table. We use them wherever one manifest
 //! is derived from another.
 
-use lab::error::Error;
+use lab_base::error::Error;
 use std::fs;
 use std::path::Path;
 use toml::{Table, Value};

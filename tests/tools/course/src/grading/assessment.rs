@@ -6,9 +6,9 @@
 
 use crate::results::record::{Record, Status, is_hidden};
 use crate::text::shortened;
-use lab::style;
-use lab_core::report::Report;
+use lab_base::style;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
+use lab_grade::Report;
 
 /// A student's own tests run against the reference solution and could print its source, so we
 /// truncate their messages.

@@ -14,9 +14,8 @@
 
 use super::hidden::HiddenTests;
 use super::program;
-use lab::archive;
-use lab::error::Error;
-use lab_core::build::build_folder;
+use lab_base::build_folder;
+use lab_base::error::Error;
 use lab_core::exec::sandbox::{LIBRARY_CACHE, Sandbox};
 use lab_core::exec::temporary;
 use lab_core::source::learner_sources::Files;
@@ -24,6 +23,7 @@ use lab_core::workbook::durable::{self, Claim};
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::tables::read_table;
 use lab_core::workbook::{Workbook, checksums};
+use lab_source::contents;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -44,10 +44,10 @@ pub struct CleanCopy {
 const RELEASE_PATHS: [&str; 9] = [
     "Cargo.toml",
     "Cargo.lock",
-    archive::PIN,
-    archive::LEGACY_PIN,
+    contents::PIN,
+    contents::LEGACY_PIN,
     ".cargo/config.toml",
-    archive::LABS_CONFIG,
+    contents::LABS_CONFIG,
     "labs",
     "solutions",
     "tests",
@@ -142,7 +142,7 @@ impl CleanCopy {
             let relative = file.strip_prefix(&workbook.root).unwrap_or(&file);
             // If no hidden tests run, the student gets to read the log, so we leave their files
             // out.
-            if !(hidden.is_empty() && archive::is_hidden_test(relative)) {
+            if !(hidden.is_empty() && contents::is_hidden_test(relative)) {
                 copy(&file, &root.join(relative), &|_| false)?;
             }
         }
@@ -161,7 +161,7 @@ impl CleanCopy {
 
         let now = self.student_dir();
         let clean = self.cache_dir().join("clean");
-        lab::portable::rename(&now, &clean).map_err(Error::file("keep", &now))?;
+        lab_base::portable::rename(&now, &clean).map_err(Error::file("keep", &now))?;
         durable::replace(&self.cache_dir().join("ready"), release.as_bytes())
     }
 
@@ -227,29 +227,19 @@ impl CleanCopy {
     }
 
     /// Replaces the lab's code with a student's files. Our README stays, because they may include
-    /// it as documentation. A file that's identical to the template's keeps its modification time,
-    /// so that cargo doesn't recompile it.
+    /// it as documentation.
     pub fn write_submission(&self, submission: &Files) -> Result<(), Error> {
         let dir = self.lab_dir();
-        let mut files = Vec::new();
-        for (relative, bytes) in submission {
-            let path = dir.join(relative);
-            let mtime = mtime_if_same(&path, bytes);
-            files.push((path, bytes, mtime));
-        }
-
         for entry in entries(&dir) {
             if !entry.ends_with("README.md") {
                 remove(&entry)?;
             }
         }
-        for (path, bytes, mtime) in files {
+        for (relative, bytes) in submission {
+            let path = dir.join(relative);
             let parent = path.parent().unwrap_or(&dir);
             fs::create_dir_all(parent).map_err(Error::file("create", parent))?;
             fs::write(&path, bytes).map_err(Error::file("write", &path))?;
-            if let Some(mtime) = mtime {
-                set_mtime(&path, mtime).map_err(Error::file("write", &path))?;
-            }
         }
         Ok(())
     }
@@ -270,13 +260,6 @@ fn entries(dir: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
-fn mtime_if_same(path: &Path, bytes: &[u8]) -> Option<SystemTime> {
-    if fs::read(path).ok()? != bytes {
-        return None;
-    }
-    fs::metadata(path).ok()?.modified().ok()
-}
-
 fn release_files(workbook: &Workbook) -> Result<Vec<PathBuf>, Error> {
     let paths = RELEASE_PATHS.map(|name| workbook.root.join(name));
     let existing: Vec<PathBuf> = paths.into_iter().filter(|path| path.exists()).collect();
@@ -292,7 +275,7 @@ pub fn release_hash(workbook: &Workbook, extra: &[&str]) -> Result<String, Error
         listing.push_str(&format!(
             "{}  {}\n",
             checksums::hash_of(&bytes),
-            lab::portable::slashed(name)
+            lab_base::portable::slashed(name)
         ));
     }
     listing.push_str(&extra.join("\n"));

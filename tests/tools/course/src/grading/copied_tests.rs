@@ -11,9 +11,9 @@
 
 use crate::submissions::skeleton::{OWN_TESTS, Work};
 use crate::text::listed;
-use lab::error::Error;
-use lab::rust_text;
+use lab_base::error::Error;
 use lab_core::workbook::checksums;
+use lab_source::rust_text;
 use std::collections::BTreeSet;
 use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};

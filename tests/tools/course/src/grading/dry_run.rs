@@ -12,7 +12,7 @@ use crate::results::store::Store;
 use crate::submissions::Student;
 use crate::submissions::selection::{self, Outcome, Selection};
 use crate::text::print_escaped;
-use lab::style;
+use lab_base::style;
 use std::collections::BTreeMap;
 
 /// Prints the prediction, and returns true if no row needs a look so far. Running the tests may

@@ -12,7 +12,7 @@ use crate::results::{Course, siblings};
 use crate::roster;
 use crate::submissions::pattern::Pattern;
 use crate::submissions::selection::Tries;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::{Workbook, standing};
 

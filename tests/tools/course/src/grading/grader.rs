@@ -14,17 +14,17 @@ use crate::options::Grade;
 use crate::results::record::{Graded, Record, StagePoints, Status};
 use crate::submissions::selection;
 use crate::submissions::skeleton::{OWN_TESTS, Skeleton, Work};
-use lab::error::Error;
-use lab::route::Route;
+use lab_base::error::Error;
 use lab_core::exec::sandbox::{self, Sandbox};
 use lab_core::exec::{launcher, process};
-use lab_core::report::seed_key::SeedKey;
-use lab_core::report::{Report, grade};
 use lab_core::source::learner_sources;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::points::Points;
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::{Workbook, checksums};
+use lab_grade::Report;
+use lab_grade::seed_key::SeedKey;
+use lab_source::route::Route;
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -90,7 +90,7 @@ impl<'a> Grader<'a> {
 
         let copy = CleanCopy::claim(workbook, &lab.name, &stages, sandbox.as_ref())?;
         let copy_path = copy.workbook_dir().display().to_string();
-        let toolchain = grade::toolchain();
+        let toolchain = lab_grade::toolchain();
         let assigned = format!("{stages} {:?}", options.route);
 
         let changed = checksums::changed(workbook)?;
@@ -151,7 +151,7 @@ impl<'a> Grader<'a> {
     /// Fails unless our solution for `route` earns full points.
     fn grade_reference(&self, route: Route) -> Result<(), Error> {
         let reference =
-            lab::skeleton::read_sources(&self.workbook.solution_folder(&self.lab.name))?;
+            lab_source::skeleton::read_sources(&self.workbook.solution_folder(&self.lab.name))?;
         let mut files = learner_sources::to_files(&route.select(reference));
         if let Some(own_tests) = self.skeleton.files.get(Path::new(OWN_TESTS)) {
             files.insert(OWN_TESTS.into(), own_tests.clone());
@@ -324,7 +324,7 @@ impl<'a> Grader<'a> {
             command.arg("--seed-key").arg(&file.path);
         }
 
-        command.env(grade::ALL_STAGES_VAR, target);
+        command.env(lab_grade::ALL_STAGES_VAR, target);
         // A backtrace takes longer than most tests, and has no line numbers without debug
         // information.
         command.env("RUST_BACKTRACE", "0");

@@ -11,14 +11,14 @@
 use super::copied_tests;
 use crate::results::record::HIDDEN_PREFIX;
 use crate::roster::encoding;
-use lab::error::Error;
-use lab_core::report::Report;
-use lab_core::report::grade::LENT_MESSAGE;
+use lab_base::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::points::Points;
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::verdict::{TestResult, Verdict, machine};
+use lab_grade::LENT_MESSAGE;
+use lab_grade::Report;
 use serde::Deserialize;
 use std::fmt::Write;
 use std::fs;
@@ -58,8 +58,12 @@ impl HiddenTests {
 
         let code = fs::read_to_string(&source).map_err(Error::file("read", &source))?;
         let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
-        let text = encoding::decode(&bytes)
-            .map_err(|_| Error::Usage(format!("{} is not a text file", path.display())))?;
+        let text = encoding::decode(&bytes).map_err(|_| {
+            Error::Usage(format!(
+                "{} isn't UTF-8 text: save it as UTF-8",
+                path.display()
+            ))
+        })?;
         let error_at = |offset: usize, message: String| Error::Manifest {
             file: path.clone(),
             line: 1 + text[..offset].matches('\n').count(),

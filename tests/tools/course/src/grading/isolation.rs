@@ -1,8 +1,8 @@
 //! Chooses the sandbox for students' code, and lends it to `cargo lab course sandbox`.
 
 use crate::options::Grade;
-use lab::build_folder;
-use lab::error::Error;
+use lab_base::build_folder;
+use lab_base::error::Error;
 use lab_core::exec::launcher;
 use lab_core::exec::sandbox::Sandbox;
 use lab_core::workbook::Workbook;
@@ -35,7 +35,7 @@ pub fn choose(
 /// Runs `cargo lab` with these `arguments`, and with the lab's code in bubblewrap. Returns its exit
 /// code.
 pub fn command(workbook: &Workbook, arguments: &[OsString]) -> Result<u8, Error> {
-    let mut cargo = lab::cargo::command();
+    let mut cargo = lab_base::cargo::command();
     cargo.arg("lab").args(arguments);
     Sandbox::with_bubblewrap(&workbook.root)?.apply_to(&mut cargo, &workbook.root)?;
     Ok(launcher::exec_or_report(&mut cargo))

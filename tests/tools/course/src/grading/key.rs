@@ -8,9 +8,9 @@ use crate::options::Grade;
 use crate::results::store::key_file;
 use crate::results::{Course, siblings};
 use crate::submissions::Student;
-use lab::error::Error;
-use lab_core::report::seed_key::SeedKey;
+use lab_base::error::Error;
 use lab_core::workbook::durable;
+use lab_grade::seed_key::SeedKey;
 use std::fs;
 use std::path::{self, Path, PathBuf};
 
@@ -90,10 +90,8 @@ fn is_public(course: &Course) -> bool {
 
 /// Returns the file that still holds the key of the `stored` results in `dir`.
 pub fn find_file(stored: &Course, dir: &Path) -> Option<PathBuf> {
-    // Releases up to 0.3.1 didn't store the file's name, but their manual calls it `seed.key`.
-    let named = stored.seed_key_file.clone().unwrap_or("seed.key".into());
-    [key_file(dir, &stored.seed_key_id), named]
-        .into_iter()
+    std::iter::once(key_file(dir, &stored.seed_key_id))
+        .chain(stored.seed_key_file.clone())
         .find(|file| SeedKey::read(file).is_ok_and(|key| key.id() == stored.seed_key_id))
 }
 

@@ -1,8 +1,8 @@
 //! Reads the log of one `cargo lab grade` process, which has the output of the compiler and of the
 //! student's code.
 
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use std::fs;
 use std::path::Path;
 

@@ -135,7 +135,8 @@ impl Plan<'_> {
                 content.extend(format!("\n{name} {:?}", selection::partial_note(work)).bytes());
                 for (path, bytes) in &work.files {
                     content.extend(
-                        format!("\n{} {}\n", lab::portable::slashed(path), bytes.len()).bytes(),
+                        format!("\n{} {}\n", lab_base::portable::slashed(path), bytes.len())
+                            .bytes(),
                     );
                     content.extend(bytes);
                 }

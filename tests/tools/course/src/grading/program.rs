@@ -5,8 +5,8 @@
 //! generic code once.
 
 use super::hidden::{self, HiddenTests};
-use lab::error::Error;
-use lab_core::build::build_folder::PROFILE;
+use lab_base::build_folder::PROFILE;
+use lab_base::error::Error;
 use lab_core::workbook::generated::programs;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::stage_set::StageSet;

@@ -5,11 +5,11 @@
 //! therefore grades without the points for those tests.
 
 use crate::options::Grade;
-use lab::error::Error;
-use lab_core::report::Report;
+use lab_base::error::Error;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::Verdict;
 use lab_core::workbook::{Workbook, checksums};
+use lab_grade::Report;
 
 /// Checks that this is the right kind of workbook to grade in. With `--in-handout`, students can
 /// read it, so it must be a handout, with its tests unchanged. Otherwise a real run needs the

@@ -12,7 +12,7 @@ use crate::results::{Course, sources};
 use crate::submissions::selection::{Outcome, Selection};
 use crate::submissions::{Student, Upload, digest};
 use crate::text::print_escaped;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::source::learner_sources::Files;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

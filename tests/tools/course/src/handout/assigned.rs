@@ -8,12 +8,12 @@
 use super::{read_text, write_text};
 use crate::options::Handout as Options;
 use crate::syllabus::Assignment;
-use lab::error::Error;
-use lab::route::Route;
+use lab_base::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::assignments::{Assignments, Due};
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::{hunt, names};
+use lab_source::route::Route;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 

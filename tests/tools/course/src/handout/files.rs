@@ -10,11 +10,11 @@
 
 use super::packages::{Packages, join_normalized};
 use super::pages;
-use lab::archive;
-use lab::error::Error;
-use lab::file_list::GENERATED;
+use lab_base::error::Error;
 use lab_core::workbook::{LAB_PROOFS, PROOFS, Workbook, checksums};
 use lab_pages::marks;
+use lab_source::contents;
+use lab_source::file_list::GENERATED;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -63,9 +63,6 @@ const THEME_EXTENSIONS: [&str; 3] = ["js", "css", "hbs"];
 
 /// The contributors' guides, which describe our solutions.
 const GUIDES: &str = "tests/docs";
-
-/// Publishing the `lab` package leaves an archive of the whole workbook here.
-const PACKED: &str = "tests/tools/lab/packed";
 
 /// Paths relative to the workbook.
 pub struct Files {
@@ -124,15 +121,14 @@ pub fn is_private(workbook: &Workbook, path: &Path) -> bool {
         .is_some_and(|extension| extension.eq_ignore_ascii_case("key"))
         || path.starts_with(PROOFS)
         || path.starts_with(GUIDES)
-        || path.starts_with(PACKED)
-        || archive::is_hidden_test(path)
+        || contents::is_hidden_test(path)
         || workbook.labs.iter().any(|lab| is_solution(&lab.name))
 }
 
 /// Lists the files in the workbook's own directories. Anything else in its root, such as results
 /// and submissions, belongs to the instructor.
 fn candidates(root: &Path) -> Result<Vec<PathBuf>, Error> {
-    let visible = archive::TOP_LEVEL
+    let visible = contents::TOP_LEVEL
         .iter()
         .filter(|name| !name.starts_with('.'));
     let mut paths: Vec<PathBuf> = visible
@@ -149,9 +145,9 @@ fn candidates(root: &Path) -> Result<Vec<PathBuf>, Error> {
 
 /// The hidden files that a handout has.
 fn settings() -> impl Iterator<Item = &'static &'static str> {
-    [".cargo/config.toml", ".gitignore", archive::LABS_CONFIG]
+    [".cargo/config.toml", ".gitignore", contents::LABS_CONFIG]
         .iter()
-        .chain(&archive::EDITOR_SETTINGS)
+        .chain(&contents::EDITOR_SETTINGS)
 }
 
 /// Returns the paths and patterns that count as used without another file's reference.
@@ -163,7 +159,7 @@ fn starting_points(
     let released = checksums::read_list(&workbook.root.join(checksums::LAST_RELEASE))?;
     let mut paths: Vec<PathBuf> = released.into_keys().map(PathBuf::from).collect();
     paths.extend(
-        archive::TOP_LEVEL
+        contents::TOP_LEVEL
             .iter()
             .chain(settings())
             .map(PathBuf::from),

@@ -6,7 +6,7 @@
 //! If the dependency is optional, only the features and targets that need it are removed.
 
 use super::{bench, profiles, read_text};
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::generated::manifests::inherited_dependencies;
 use lab_core::workbook::tables::read_table;
 use std::collections::{BTreeMap, BTreeSet};

@@ -6,7 +6,7 @@
 
 use super::packages::join_normalized;
 use super::{bench, files, read_text, without_diff, write_text};
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::{Workbook, trace_of};
 use lab_pages::markdown::{self, includes};
 use std::fs;
@@ -136,7 +136,7 @@ fn without_dead_links(text: &str, exists: &dyn Fn(&str) -> bool) -> String {
     let mut links = markdown::links(text);
     links.retain(|link| is_dead(&link.target));
     let link_texts = links.into_iter().map(|link| (link.range, &text[link.text]));
-    let directives = lab::fences::lines(text)
+    let directives = lab_base::fences::lines(text)
         .filter(|(_, line)| markdown::directive_file(line).is_some_and(|file| !exists(file)))
         .map(|(line, _)| (line, "*This copy of the workbook leaves out this part.*\n"));
     markdown::apply_edits(text, link_texts.chain(directives))

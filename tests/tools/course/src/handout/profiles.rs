@@ -2,7 +2,7 @@
 //! Otherwise cargo would warn about them on every command.
 
 use super::write_text;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::generated::lock_file;
 use std::path::Path;
 use toml_edit::{DocumentMut, Item};

@@ -6,8 +6,8 @@
 //! `cargo lab check files` only allows other such lines in text that's marked as a solution.
 
 use super::{Options, max_hints, read_text, write_text};
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::workbook::Workbook;
 use lab_pages::markdown;
 use lab_pages::quotes::{reference_lines, suspects};

@@ -7,7 +7,7 @@
 
 use super::pages::files_shown_by;
 use super::{read_text, write_text};
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_pages::markdown;
 use lab_pages::marks::{self, DESIGN, REFERENCE};
 use std::collections::BTreeSet;

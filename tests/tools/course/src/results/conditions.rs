@@ -6,10 +6,9 @@
 //! outdated.
 
 use crate::options::Grade;
-use lab::archive;
-use lab::error::Error;
-use lab_core::report::grade;
+use lab_base::error::Error;
 use lab_core::workbook::{Workbook, checksums};
+use lab_source::contents;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -21,13 +20,15 @@ const COMPILER: &str = "the compiler";
 const UNSET: &str = "none";
 
 /// The code that runs and grades the tests. Even editing a comment in it changes the conditions.
-const GRADER_SOURCES: [&str; 6] = [
+const GRADER_SOURCES: [&str; 8] = [
     "labs/node",
     "labs/services",
     "tests/sim",
-    "tests/tools/lab/src",
+    "tests/tools/base/src",
     "tests/tools/core/src",
     "tests/tools/course/src",
+    "tests/tools/grade/src",
+    "tests/tools/source/src",
 ];
 
 /// Maps the name of each condition to its value or to a hash of its files, as in
@@ -63,14 +64,14 @@ impl Conditions {
 
         let tests = checksums::files_below(&[workbook.graded_folder(&options.lab)])?;
         let is_hidden =
-            |file: &PathBuf| archive::is_hidden_test(file.strip_prefix(root).unwrap_or(file));
+            |file: &PathBuf| contents::is_hidden_test(file.strip_prefix(root).unwrap_or(file));
         let (hidden, graded) = tests.into_iter().partition(is_hidden);
 
         let names = options.names.as_ref().map_or(UNSET, |names| &names.text);
         let roster = if has_roster { "a roster" } else { UNSET };
         let entries = [
             (RELEASE, workbook.version()),
-            (COMPILER, grade::toolchain()),
+            (COMPILER, lab_grade::toolchain()),
             ("the simulator or the grader", hash(root, grader_sources)?),
             ("the reference solutions", hash(root, solutions)?),
             ("the graded tests", hash(root, graded)?),

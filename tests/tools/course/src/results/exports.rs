@@ -7,12 +7,9 @@
 //! imported it, and changed it by hand.
 
 use super::Course;
-use super::gradebook::{self, shows_grade};
-use super::record::{self, Record};
-use lab::error::Error;
+use super::gradebook::shows_grade;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::time::SystemTime;
 
 /// One gradebook's histories, by the name of the student's row.
@@ -57,6 +54,15 @@ pub enum Action {
 }
 
 impl History {
+    /// Returns the history of `grades`, which were exported with a roster that's no newer than `at`.
+    pub fn exported(grades: Vec<f64>, at: SystemTime) -> History {
+        History {
+            grades,
+            roster_saved_at: Some(at),
+            ..History::default()
+        }
+    }
+
     /// Decides what to do with `grade`, and remembers it if it's exported.
     pub fn export(&mut self, grade: f64, entry: &Entry) -> Action {
         let shows = |grade: &f64| entry.cell.is_some_and(|cell| shows_grade(cell, *grade));
@@ -119,48 +125,6 @@ impl Course {
                 histories.insert(student.clone(), merged);
             }
         }
-    }
-
-    /// Migrates results up to release 0.7.1, which have a gradebook file but don't list what was
-    /// exported. It may have been any result that a student ever had.
-    pub(super) fn recover_exports(&mut self, results: &Path) -> Result<(), Error> {
-        for name in ["canvas", "moodle"] {
-            let file = results.join(format!("{name}.csv"));
-            if self.exports.contains_key(name) || !file.exists() {
-                continue;
-            }
-            let written_at = file.metadata().and_then(|metadata| metadata.modified());
-            let written_at = written_at.map_err(Error::file("read", &file))?;
-            let target = gradebook::maximum(self).filter(|_| self.is_scaled);
-
-            let digests: Vec<String> = self.known_rosters().collect();
-            if let Some(roster) = &mut self.roster {
-                for digest in digests {
-                    roster.export_times.entry(digest).or_insert(written_at);
-                }
-            }
-
-            let mut histories = Histories::new();
-            for student in &self.students {
-                let archive = record::dir_in(&results.join("history"), student);
-                let grades = (1..)
-                    .map(|number: u32| archive.join(number.to_string()))
-                    .take_while(|dir| dir.exists())
-                    .chain([record::dir(results, student)])
-                    // A student who wasn't graded yet has no record, and nothing was exported.
-                    .filter_map(|dir| Record::read_in(&dir).ok())
-                    .filter(|record| !record.needs_a_look())
-                    .map(|record| gradebook::scaled(record.points, record.max, target));
-                let history = History {
-                    grades: grades.collect(),
-                    roster_saved_at: Some(written_at),
-                    ..History::default()
-                };
-                histories.insert(student.clone(), history);
-            }
-            self.exports.insert(name.into(), histories);
-        }
-        Ok(())
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::Course;
 use super::record::{Record, Status};
-use lab::style;
+use lab_base::style;
 use lab_core::workbook::verdict::Verdict;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

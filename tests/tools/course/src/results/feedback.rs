@@ -3,7 +3,7 @@
 
 use super::record::{Record, Status, is_hidden};
 use crate::text::shortened;
-use lab::html::escape;
+use lab_base::html::escape;
 use lab_core::workbook::points::Points;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use std::collections::BTreeSet;

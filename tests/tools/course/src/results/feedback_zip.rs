@@ -11,7 +11,7 @@ use crate::options::ReportKind;
 use crate::submissions::{Identity, Sequence, download};
 use crate::text::{folded, listed, print_escaped};
 use flate2::{Compression, write::GzEncoder};
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::durable;
 use std::collections::BTreeMap;
 use std::io::{self, Cursor, Write};

@@ -14,7 +14,7 @@ use crate::options::{Output, ReportKind};
 use crate::roster::{self, Roster};
 use crate::submissions::Identity;
 use crate::text::folded;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::workbook::points::Points;
 use std::collections::BTreeSet;
 use std::time::SystemTime;

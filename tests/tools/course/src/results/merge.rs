@@ -11,8 +11,8 @@ use crate::options::{Merge, Output, Shard};
 use crate::roster::index::Index;
 use crate::roster::{self, Roster};
 use crate::text::print_escaped;
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
@@ -495,7 +495,7 @@ fn import_result(
     let stored = Record::read(out, row).ok();
     let arrival = Arrival {
         uploads: new.uploads.clone(),
-        sequence: new.latest(),
+        sequence: new.sequence,
         is_nothing: new.status == Status::NothingHandedIn,
     };
     if let Some(stored) = &stored {

@@ -11,12 +11,12 @@
 use super::{autograders, feedback};
 use crate::options::{Output, ReportKind};
 use crate::submissions::Sequence;
-use lab::error::Error;
-use lab_core::report::{Report, junit};
-use lab_core::workbook::checksums::hex;
+use lab_base::error::Error;
 use lab_core::workbook::durable;
 use lab_core::workbook::points::Points;
 use lab_core::workbook::verdict::{StageResult, TestResult};
+use lab_grade::{Report, junit};
+use lab_source::file_list::sha256;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::io::ErrorKind;
@@ -208,20 +208,6 @@ impl Record {
         self.had_work || matches!(self.status, Status::Graded | Status::DoesNotCompile)
     }
 
-    /// Returns the sequence number of the latest upload. Results up to release 0.2.0 have neither
-    /// `tests` nor `sequence`, so we then parse the uploads' names.
-    pub fn latest(&self) -> Sequence {
-        match self.tests {
-            Some(_) => self.sequence,
-            None => self
-                .uploads
-                .iter()
-                .map(|label| Sequence::from_label(label))
-                .max()
-                .unwrap_or_default(),
-        }
-    }
-
     /// Describes the result in a few words, such as "25 of 30 points" or "does not compile".
     pub fn describe_outcome(&self) -> String {
         match self.status {
@@ -255,9 +241,7 @@ impl Record {
         })?;
         let mut record: Record = serde_json::from_slice(&bytes)
             .map_err(|error| format!("{RESULT} is damaged: {error}"))?;
-        if let Some(report) = &mut record.report {
-            lab_core::workbook::verdict::rename_tests(&mut report.labs);
-        }
+        super::migrate::record(&mut record);
         if let Some(graded) = record.before_doubt.clone() {
             (record.status, record.note) = graded;
         }
@@ -296,7 +280,7 @@ impl Record {
                 junit::without_tests(&self.lab, &self.student, is_error, &reason)
             }
         };
-        write_in(&dir, "junit.xml", &junit_xml)?;
+        write_in(&dir, "junit.xml", &junit_xml?)?;
 
         remove_reports(&dir)?;
         self.write_reports(output)?;
@@ -447,8 +431,7 @@ pub fn dir_in(parent: &Path, student: &str) -> PathBuf {
         name = format!("_{}_", name.trim());
     }
     if name != student {
-        let hash = hmac_sha256::Hash::hash(student.as_bytes());
-        name = format!("{name}-{}", &hex(&hash)[..6]);
+        name = format!("{name}-{}", &sha256(student.as_bytes())[..6]);
     }
     parent.join(name)
 }

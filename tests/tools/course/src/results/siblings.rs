@@ -6,8 +6,8 @@
 use super::Course;
 use super::store::is_same_dir;
 use crate::options::{Output, Shard};
-use lab::error::Error;
-use lab::{root, style};
+use lab_base::error::Error;
+use lab_base::{root, style};
 use lab_core::workbook::stage_set::StageSet;
 use std::fs;
 use std::path::{Path, PathBuf};

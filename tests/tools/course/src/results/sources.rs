@@ -5,10 +5,10 @@
 //! `src+table.rs`.
 
 use super::record::{self, Record};
-use lab::error::Error;
-use lab::rust_text;
+use lab_base::error::Error;
 use lab_core::source::learner_sources::Files;
 use lab_core::workbook::checksums;
+use lab_source::rust_text;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::fs;
@@ -90,7 +90,7 @@ fn flat_name(path: &Path) -> String {
 pub fn find_identical(results: &Path, records: &[Record]) -> Result<Vec<Vec<String>>, Error> {
     let mut by_code: BTreeMap<String, Vec<&Record>> = BTreeMap::new();
     for record in records {
-        if let Some(hash) = code_of(results, record)? {
+        if let Some(hash) = super::migrate::code_of(results, record)? {
             by_code.entry(hash).or_default().push(record);
         }
     }
@@ -106,14 +106,6 @@ pub fn find_identical(results: &Path, records: &[Record]) -> Result<Vec<Vec<Stri
         .collect();
     groups.sort();
     Ok(groups)
-}
-
-/// Returns [`Record::code`], or computes it for results up to release 0.2.0, which don't have it.
-pub fn code_of(results: &Path, record: &Record) -> Result<Option<String>, Error> {
-    match &record.code {
-        Some(hash) => Ok(Some(hash.clone())),
-        None => hash_of_code(&dir(results, &record.student)),
-    }
 }
 
 /// Hashes the tokens of the files that came from `src`. Returns `None` if there aren't any.

@@ -8,8 +8,8 @@ use super::record::{self, Record, Status};
 use super::{Course, sources};
 use crate::submissions::{Sequence, Student};
 use crate::text::print_escaped;
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::workbook::durable::{self, Claim};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -125,7 +125,7 @@ impl<'a> Store<'a> {
                 "the new submission contains no work; to count it, grade with --replace --student \
                  NAME",
             )
-        } else if new.sequence.is_before(stored.latest()) && !is_settled {
+        } else if new.sequence.is_before(stored.sequence) && !is_settled {
             Some("this submission is older; to count it, grade with --replace --student NAME")
         } else {
             None

@@ -11,7 +11,7 @@ use super::skeleton::Skeleton;
 use super::{
     Identity, Sender, Sequence, Student, Upload, decode_name, digest, download, gradescope, tree,
 };
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::exec::temporary::PrivateDir;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -463,6 +463,6 @@ impl Visitor for Unpacker {
             .and_then(|()| File::create_new(&dest))
             .map_err(|error| error.to_string())
             .and_then(|mut file| archive::copy(content, size, &mut file))
-            .map_err(|reason| format!("{}: {reason}", lab::style::visible(&path.join("/"))))
+            .map_err(|reason| format!("{}: {reason}", lab_base::style::visible(&path.join("/"))))
     }
 }

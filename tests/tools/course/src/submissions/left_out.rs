@@ -8,7 +8,7 @@ use super::order::Position;
 use super::skeleton::{Skeleton, Work, is_same_text};
 use super::tree;
 use crate::text::listed;
-use lab::rust_text;
+use lab_source::rust_text;
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};

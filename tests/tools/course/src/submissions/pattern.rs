@@ -4,14 +4,16 @@
 //! any text. For example, `{student}_{}_{try}` reads `mary-ann_LATE_7_3` as attempt 3 of
 //! `mary-ann`.
 
-use lab::error::Error;
+use lab_base::error::Error;
 
+#[derive(Clone)]
 pub struct Pattern {
     /// The pattern as the instructor wrote it.
     pub text: String,
     parts: Vec<Part>,
 }
 
+#[derive(Clone)]
 enum Part {
     Student,
     Try,

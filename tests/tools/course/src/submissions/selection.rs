@@ -14,7 +14,7 @@ use lab_core::source::learner_sources::Files;
 use std::path::PathBuf;
 
 /// Which of several tries counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Tries {
     Last,
     Best,

@@ -4,14 +4,14 @@
 //! student changed them. It also supplies the files that the student didn't submit.
 
 use crate::text::folded;
-use lab::error::Error;
-use lab::modules::{LIBRARY, is_within};
-use lab::route::Route;
-use lab::rust_text;
+use lab_base::error::Error;
 use lab_core::source::learner_sources::{self, Files};
 use lab_core::workbook::checksums;
 use lab_core::workbook::checksums::skeletons::Skeletons;
 use lab_core::workbook::{PROOFS, Workbook};
+use lab_source::modules::{LIBRARY, is_within};
+use lab_source::route::Route;
+use lab_source::rust_text;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -63,7 +63,7 @@ pub struct Work {
 impl Skeleton {
     /// Derives the starter code. If a `route` is assigned, its `lib.rs` only has that one.
     pub fn new(workbook: &Workbook, lab: &str, route: Option<Route>) -> Result<Skeleton, Error> {
-        let sources = lab::skeleton::derive(&workbook.solution_folder(lab))?;
+        let sources = lab_source::skeleton::derive(&workbook.solution_folder(lab))?;
         let mut files = learner_sources::to_files(&sources);
         if let Some(route) = route {
             let handed_out = route.select_for_good(sources.clone());

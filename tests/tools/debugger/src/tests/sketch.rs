@@ -144,7 +144,7 @@ impl Sketch {
         let violation = json!({"t": self.now, "invariant": "I", "message": message, "nodes": [],
             "calls": calls});
         let file = json!({"v": 1, "lab": "", "title": "", "seed": null, "kept": [], "nodes": nodes,
-            "violation": violation, "events": self.events, "facts": self.facts,
+            "violation": violation, "events": self.events, "facts": self.facts.as_object().cloned().unwrap_or_default(),
             "outline": self.outline});
         Run::new(TraceFile::from_json(&file.to_string()).unwrap())
     }

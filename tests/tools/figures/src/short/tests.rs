@@ -13,7 +13,7 @@ const MAX_COURSE_HOURS: u32 = 16;
 /// Files that tell the learner how long the course takes, relative to the book's sources.
 const FILES_WITH_DURATION: [&str; 4] = [
     "short-course.md",
-    "../../tests/tools/lab/src/commands.rs",
+    "../../tests/tools/learn/src/args.rs",
     "../../tests/tools/learn/src/short.rs",
     "../../tests/tools/learn/src/short/texts.rs",
 ];

@@ -1,130 +1,112 @@
 //! The arguments of `real` and `shop`, the commands that start real processes.
 
-use super::{BookOptions, require_lab};
-use crate::exercises;
-use lab::command_line::CommandLine;
-use lab::error::Error;
+use super::BookOptions;
+use clap::Args;
 
-/// The options of `real` that only a [`Cluster`] understands.
-const CLUSTER_OPTIONS: [&str; 4] = ["check", "port", "no-open", "own-raft"];
+const DESIGN: &str = "For a design";
+const CAPSTONE: &str = "For the capstone";
 
-/// The labs whose exercise can also run on our solution.
-const LABS_WITH_SOLUTION: [&str; 2] = ["capstone", "raft"];
-
-const DEFAULT_LOAD_SECS: u64 = 30;
-/// A longer load could fill the cluster's history of operations.
-const MAX_LOAD_SECS: u64 = 240;
-
-/// The arguments of `real` for a lab that doesn't run as a [`Cluster`].
+#[derive(Args)]
 pub struct Real {
     pub lab: String,
+    #[arg(value_name = "CHALLENGE")]
+    pub stage: Option<String>,
+    /// Download Kafka or build Consul without asking
+    #[arg(long, short)]
+    pub yes: bool,
+    /// Run our solution instead of your code
+    #[arg(long)]
     pub solution: bool,
-    /// The options to pass on to the exercise. Most labs only take `--yes`.
-    pub options: Vec<String>,
+    /// How long the load runs (default: 30)
+    #[arg(long, value_name = "N")]
+    pub seconds: Option<u64>,
+    /// The seed that chooses the orders and the kills
+    #[arg(long, value_name = "S")]
+    pub seed: Option<u64>,
+    #[command(flatten)]
+    pub page: BookOptions,
+
+    /// Skip the page, inject faults, and print a result
+    #[arg(long, help_heading = DESIGN)]
+    pub check: bool,
+    /// For shards: run the groups on your own Raft
+    #[arg(long, help_heading = DESIGN)]
+    pub own_raft: bool,
+
+    /// Use the workbook's servers, not the installed ones
+    #[arg(long, help_heading = CAPSTONE)]
+    pub ours: bool,
+    /// Use this etcd as the store
+    #[arg(long, value_name = "HOST:PORT", help_heading = CAPSTONE)]
+    pub etcd: Option<String>,
+    /// Use this PostgreSQL database for the ledger
+    #[arg(long, value_name = "URL", help_heading = CAPSTONE)]
+    pub postgres: Option<String>,
+    /// Use this Redis for the locks
+    #[arg(long, value_name = "HOST:PORT", help_heading = CAPSTONE)]
+    pub redis: Option<String>,
+    /// Use this Kafka as the log
+    #[arg(long, value_name = "HOST:PORT", help_heading = CAPSTONE)]
+    pub kafka: Option<String>,
+    /// Use this memcached as the cache
+    #[arg(long, value_name = "HOST:PORT", help_heading = CAPSTONE)]
+    pub memcached: Option<String>,
+    /// Use this Consul agent as the registry
+    #[arg(long, value_name = "HOST:PORT", help_heading = CAPSTONE)]
+    pub consul: Option<String>,
 }
 
 impl Real {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(1)?;
-        let lab = require_lab(line, "lock")?;
+    /// Returns the options among `names` that were given, as arguments for an exercise. Prints a
+    /// note about each of the others, because which ones apply depends on the lab.
+    pub fn only(&self, names: &[&str]) -> Vec<String> {
+        let flag = |is_set: bool| is_set.then(Vec::new);
+        let value = |value: Option<String>| value.map(|value| vec![value]);
+        let number = |number: Option<u64>| value(number.map(|number| number.to_string()));
+        let all = [
+            ("yes", flag(self.yes)),
+            ("solution", flag(self.solution)),
+            ("seconds", number(self.seconds)),
+            ("seed", number(self.seed)),
+            ("port", number(self.page.port.map(u64::from))),
+            ("no-open", flag(!self.page.may_open)),
+            ("check", flag(self.check)),
+            ("own-raft", flag(self.own_raft)),
+            ("ours", flag(self.ours)),
+            ("etcd", value(self.etcd.clone())),
+            ("postgres", value(self.postgres.clone())),
+            ("redis", value(self.redis.clone())),
+            ("kafka", value(self.kafka.clone())),
+            ("memcached", value(self.memcached.clone())),
+            ("consul", value(self.consul.clone())),
+        ];
 
-        let takes_solution = LABS_WITH_SOLUTION.contains(&lab.as_str());
-        let is_forwarded = |(name, _): &&(&str, &str)| {
-            *name == "yes"
-                || (takes_solution && *name == "solution")
-                || (lab == "capstone" && !CLUSTER_OPTIONS.contains(name))
-        };
-        let mut options = Vec::new();
-        for (name, _) in line.command.options.iter().filter(is_forwarded) {
-            match line.text(name) {
-                // These are flags, so they have no value to pass on.
-                Some(_) if matches!(*name, "solution" | "ours" | "yes") => {
-                    options.push(format!("--{name}"));
+        let mut arguments = Vec::new();
+        for (name, values) in all {
+            match values {
+                Some(values) if names.contains(&name) => {
+                    arguments.push(format!("--{name}"));
+                    arguments.extend(values);
                 }
-                Some(value) => options.extend([format!("--{name}"), value]),
+                Some(_) => lab_base::notes::say(&format!(
+                    "--{name} has no effect here and is ignored; `cargo lab real --help` lists \
+                     the options"
+                )),
                 None => {}
             }
         }
-
-        Ok(Real {
-            solution: takes_solution && line.flag("solution"),
-            lab,
-            options,
-        })
+        arguments
     }
 }
 
+#[derive(Args)]
 pub struct Shop {
+    /// Run our shop instead of yours
+    #[arg(long)]
     pub solution: bool,
-    /// The labs whose servers run the learner's code.
+    /// Use your own servers from these finished labs
+    #[arg(long, value_name = "LAB", num_args = 1..)]
     pub mine: Vec<String>,
+    #[command(flatten)]
     pub page: BookOptions,
-}
-
-impl Shop {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        let names_labs = !line.words.is_empty();
-        if line.flag("mine") != names_labs {
-            return Err(Error::Usage(
-                "to use your own servers, pass --mine followed by their labs, as in \
-                 `cargo lab shop --mine lock raft`"
-                    .into(),
-            ));
-        }
-        Ok(Shop {
-            solution: line.flag("solution"),
-            mine: line.words.clone(),
-            page: BookOptions::parse(line)?,
-        })
-    }
-}
-
-/// The arguments of `real challenges` and `real shards`.
-pub struct Cluster {
-    pub lab: String,
-    pub own_raft: bool,
-    pub stage: Option<String>,
-    pub solution: bool,
-    /// Inject faults and print a result, instead of serving the page.
-    pub check: bool,
-    /// How long the load runs with `--check`.
-    pub seconds: u64,
-    pub seed: Option<u64>,
-    pub page: BookOptions,
-}
-
-impl Cluster {
-    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        let lab = require_lab(line, exercises::CHALLENGES)?;
-        let is_shards = lab == exercises::SHARDS;
-        line.at_most(if is_shards { 1 } else { 2 })?;
-
-        let check = line.flag("check");
-        let seconds = if check {
-            parse_load_secs(line)?
-        } else {
-            DEFAULT_LOAD_SECS
-        };
-
-        Ok(Cluster {
-            lab,
-            own_raft: is_shards && line.flag("own-raft"),
-            stage: line.word(1),
-            solution: line.flag("solution"),
-            check,
-            seconds,
-            seed: line.number("seed"),
-            page: BookOptions::parse(line)?,
-        })
-    }
-}
-
-fn parse_load_secs(line: &CommandLine) -> Result<u64, Error> {
-    match line.text("seconds").map(|text| text.parse()) {
-        None => Ok(DEFAULT_LOAD_SECS),
-        Some(Ok(seconds @ 1..=MAX_LOAD_SECS)) => Ok(seconds),
-        Some(_) => Err(Error::Usage(format!(
-            "--seconds needs a whole number from 1 to {MAX_LOAD_SECS}"
-        ))),
-    }
 }

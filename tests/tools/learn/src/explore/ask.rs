@@ -3,7 +3,7 @@
 
 use super::program::{self, Build, CompilerOutput};
 use super::{saved, start};
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::exec::{capture, temporary};
 use lab_core::limits::Limits;
 use lab_core::run::channel;

@@ -4,9 +4,8 @@
 //! `.lab/explore/LAB.json`, and reuse it until a source file changes.
 
 use super::TARGET;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::build::cargo;
-use lab_core::build::freshness;
 use lab_core::run::testing::{self, Side};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::durable;
@@ -53,7 +52,7 @@ pub fn ensure_built(
     let cache_dir = workbook.own_folder().join("explore");
     let cache_file = cache_dir.join(format!("{}.json", lab.name));
     let mut package = testing::package(workbook, lab, Side::Learner);
-    let stamp = freshness::content_hash(&package.parts);
+    let stamp = package.code_hash();
     if let Ok(text) = fs::read_to_string(&cache_file)
         && let Ok(cached) = serde_json::from_str::<Program>(&text)
         && stamp.is_some()
@@ -87,7 +86,7 @@ pub fn ensure_built(
     };
 
     // If a file was saved during the build, we don't know which version was compiled.
-    if freshness::content_hash(&package.parts) != stamp {
+    if package.code_hash() != stamp {
         return Ok(Build::Ready(program));
     }
     fs::create_dir_all(&cache_dir).map_err(Error::file("create", &cache_dir))?;

@@ -8,8 +8,8 @@ use super::{TARGET, has_scenes};
 use crate::args;
 use crate::book;
 use crate::last_run;
-use lab::error::Error;
-use lab::style::{self, Color, paint};
+use lab_base::error::Error;
+use lab_base::style::{self, Color, paint};
 use lab_core::run::evidence::TestProcess;
 use lab_core::run::regressions;
 use lab_core::workbook::Workbook;
@@ -74,8 +74,8 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<Option<bool>, 
         last_run::print(trace, None, &args.steps)?;
     }
     style::put(&outcome.render());
-    if let Some(options) = args.open {
-        book::open_replay(workbook, options)?;
+    if args.open {
+        book::open_replay(workbook, args.book)?;
     }
     Ok(Some(outcome.verdict == Verdict::Passed))
 }

@@ -2,13 +2,14 @@
 //! failure, or a run from the book.
 
 use crate::args;
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::run::regressions;
 use lab_core::run::testing::{self, Filter, Settings, Side};
 use lab_core::run::trace;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::results;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use std::fs;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
@@ -55,15 +56,13 @@ fn schedule_fragment(text: &str) -> String {
 }
 
 fn percent_encode(text: &str) -> String {
-    let is_safe = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~/".contains(&byte);
-    let encode = |byte: u8| {
-        if is_safe(byte) {
-            char::from(byte).to_string()
-        } else {
-            format!("%{byte:02X}")
-        }
-    };
-    text.bytes().map(encode).collect()
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
+        .remove(b'-')
+        .remove(b'_')
+        .remove(b'.')
+        .remove(b'~')
+        .remove(b'/');
+    utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 /// Returns the trace file for `from`, which is `last` or the name of a run in the book. The inner

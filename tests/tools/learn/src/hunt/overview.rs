@@ -1,8 +1,8 @@
 //! Lists the bug hunts and the learner's progress on them, for `hunt`, `list` and the screen after
 //! a finished stage.
 
-use lab::error::Error;
-use lab::style::{self, Color, paint};
+use lab_base::error::Error;
+use lab_base::style::{self, Color, paint};
 use lab_core::hunt::{self, Hunt};
 use lab_core::report::readable::print_wrapped;
 use lab_core::workbook::manifest::{Lab, Stage};
@@ -30,7 +30,7 @@ pub fn print(workbook: &Workbook, labs: &[Lab]) -> Result<(), Error> {
         print_wrapped(
             "\nStart one with `cargo lab hunt NAME`. It gives away our solution to its stages.\n",
         );
-    } else if lab::root::is_handed_out(&workbook.root) {
+    } else if lab_base::root::is_handed_out(&workbook.root) {
         print_wrapped(
             "Hunts give away the reference solution, and your instructor hasn't released any \
              here.\n",

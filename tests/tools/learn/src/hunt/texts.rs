@@ -1,8 +1,8 @@
 //! The text that a hunt shows the learner: the bug report, the hints, and finally the bug's story.
 
-use lab::chapter::without_markup;
-use lab::error::Error;
-use lab::style::{Color, paint};
+use lab_base::chapter::without_markup;
+use lab_base::error::Error;
+use lab_base::style::{Color, paint};
 use lab_core::hunt::Hunt;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, standing};

@@ -1,15 +1,15 @@
 //! Lists the functions that the learner wrote, so that the debugger can point to them.
 
-use lab::modules;
-use lab::portable::slashed;
-use lab::rust_text::tokens;
-use lab::skeleton::Sources;
+use lab_base::portable::slashed;
 use lab_core::source::authorship::{OwnFunction, Skeleton};
 use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_debugger::Trace;
 use lab_debugger::outline::Function;
+use lab_source::modules;
+use lab_source::rust_text::tokens;
+use lab_source::skeleton::Sources;
 use std::path::Path;
 
 /// A name as short as `get` or `next` doesn't look like a function's, so it's shown with its type.

@@ -4,10 +4,8 @@
 use super::Part;
 use super::functions::{self, Function};
 use crate::ticker::{PROGRESS_INTERVAL_SECS, every_second};
-use lab::error::Error;
-use lab::portable::slashed;
-use lab::rust_text::words;
-use lab::skeleton::Sources;
+use lab_base::error::Error;
+use lab_base::portable::slashed;
 use lab_core::build::cargo;
 use lab_core::report::readable::print_wrapped;
 use lab_core::run::testing::{self, Side};
@@ -15,6 +13,8 @@ use lab_core::source::backup;
 use lab_core::source::learner_sources::{self, Files};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::stage_set::StageSet;
+use lab_source::rust_text::words;
+use lab_source::skeleton::Sources;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -61,7 +61,7 @@ impl<'p> Change<'p> {
             part,
             dir,
             originals,
-            texts: lab::modules::compiled(texts),
+            texts: lab_source::modules::compiled(texts),
             changed: BTreeSet::new(),
             summary: String::new(),
             touches_other_stages: false,

@@ -5,13 +5,13 @@
 //! instead.
 
 use super::reference::Reference;
-use lab::error::Error;
-use lab::notes;
-use lab::route::Route;
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
+use lab_base::notes;
 use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
+use lab_source::route::Route;
+use lab_source::skeleton::{self, Sources};
 use std::path::PathBuf;
 
 fn snapshot_dir(workbook: &Workbook, lab: &Lab, stage: u32) -> PathBuf {

@@ -4,10 +4,10 @@
 //! A function needs either the right name or the right label to be a candidate. For example, if the
 //! learner renamed `renew` to `extend`, its label still identifies it.
 
-use lab::portable::slashed;
-use lab::rust_text::{code_only, next_body, words};
-use lab::skeleton::{self, Sources};
+use lab_base::portable::slashed;
 use lab_core::text::function_path;
+use lab_source::rust_text::{code_only, next_body, words};
+use lab_source::skeleton::{self, Sources};
 use std::ops::Range;
 use std::path::PathBuf;
 

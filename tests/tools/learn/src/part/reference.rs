@@ -6,11 +6,11 @@
 //! include variants.
 
 use super::functions::{self, Function};
-use lab::error::Error;
-use lab::markers;
-use lab::skeleton::{self, Sources};
+use lab_base::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
+use lab_source::markers;
+use lab_source::skeleton::{self, Sources};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 

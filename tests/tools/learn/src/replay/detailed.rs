@@ -6,8 +6,8 @@
 
 use super::NO_TRACE;
 use crate::{args, last_run, own_tests};
-use lab::error::Error;
-use lab::style::{self, Color, paint};
+use lab_base::error::Error;
+use lab_base::style::{self, Color, paint};
 use lab_core::build::cargo::Package;
 use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;

@@ -3,8 +3,8 @@
 //! This module picks the servers, and writes the text that shows the learner their code at work.
 
 use super::texts;
-use lab::style::{Color, paint};
-use lab::wrap;
+use lab_base::style::{Color, paint};
+use lab_base::wrap;
 use lab_core::report::readable::wrap_to_terminal;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::progress::Progress;

@@ -4,10 +4,10 @@
 //! often with the same message. The explanation describes one run, so we only show it for that run.
 
 use crate::last_run;
-use lab::error::Error;
-use lab::sha256;
+use lab_base::error::Error;
 use lab_core::workbook::verdict::TestResult;
 use lab_debugger::format::Kind;
+use lab_source::file_list;
 use std::path::Path;
 
 const DIGITS: usize = 8;
@@ -23,7 +23,7 @@ pub fn fingerprint(test: &TestResult, failures: &Path) -> Result<String, Error> 
             text += &format!("{:?} {}\n", event.k, event.n);
         }
     }
-    Ok(sha256::hex(text.as_bytes())[..DIGITS].into())
+    Ok(file_list::sha256(text.as_bytes())[..DIGITS].into())
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The messages about the short course that `cargo lab`, `list`, `next` and `shop` print.
 
-use lab::style::{Color, paint};
+use lab_base::style::{Color, paint};
 use lab_core::short::LEAVE;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::progress::Progress;

@@ -12,7 +12,7 @@
 //! A new catch is shown in full. After that, it only keeps its first line and its warning.
 
 use super::layout::{Layout, Part};
-use lab::style::{Color, paint};
+use lab_base::style::{Color, paint};
 use lab_core::report::screen;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
@@ -170,7 +170,7 @@ fn is_catch(test: &TestResult) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use lab::style::without_colors;
+    use lab_base::style::without_colors;
     use lab_core::workbook::points::Points;
 
     /// Records a run that catches these of four boards, of which 2 is rare, and returns its screen.

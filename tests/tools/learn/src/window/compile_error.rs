@@ -9,7 +9,7 @@
 //!    | unknown field
 //! ```
 
-use lab::{style, wrap};
+use lab_base::{style, wrap};
 use lab_core::console::truncate;
 
 /// How many columns have to be visible, starting at the first `^`.

@@ -2,8 +2,8 @@
 
 use super::header::{self, FOOTER_ROWS};
 use super::layout::{Layout, Part};
-use lab::style::{self, Color, paint};
-use lab::wrap;
+use lab_base::style::{self, Color, paint};
+use lab_base::wrap;
 use lab_core::report::{costs, screen};
 use lab_core::run::regressions::MAX_EVENTS;
 use lab_core::workbook::manifest::{Lab, Stage};

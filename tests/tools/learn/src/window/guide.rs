@@ -4,11 +4,9 @@
 use super::Window;
 use crate::hunt::overview;
 use crate::{exercises, terminal};
-use lab::chapter::{Chapter, Task};
-use lab::error::Error;
-use lab::route::Route;
-use lab::skeleton::Sources;
-use lab::style::{self, Color, paint};
+use lab_base::chapter::{Chapter, Task};
+use lab_base::error::Error;
+use lab_base::style::{self, Color, paint};
 use lab_core::console;
 use lab_core::report::readable::{self, print_wrapped};
 use lab_core::source::learner_sources;
@@ -17,6 +15,8 @@ use lab_core::workbook::points::Points;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::verdict::TestResult;
 use lab_core::workbook::{bugs, standing};
+use lab_source::route::Route;
+use lab_source::skeleton::Sources;
 
 /// A task's prose is hard to read in longer lines.
 const MAX_TASK_COLUMNS: usize = 100;
@@ -333,7 +333,8 @@ mod tests {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
         let workbook = Workbook::at(root.clone()).unwrap();
         for lab in &workbook.labs {
-            let skeleton = lab::skeleton::derive(&workbook.solution_folder(&lab.name)).unwrap();
+            let skeleton =
+                lab_source::skeleton::derive(&workbook.solution_folder(&lab.name)).unwrap();
             for stage in &lab.stages {
                 let page = standing::page(lab, stage);
                 let open = first_open(stage, &skeleton, |_| true);

@@ -3,7 +3,7 @@
 //! Callers add text to each [`Part`] without worrying about space. [`Layout::render`] then hands
 //! out rows in the order of [`PRIORITIES`], and truncates the parts that didn't get enough.
 
-use lab::{style, wrap};
+use lab_base::{style, wrap};
 use lab_core::console;
 use lab_core::report::screen;
 use std::collections::BTreeMap;

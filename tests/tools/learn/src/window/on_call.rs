@@ -5,7 +5,7 @@ use super::Window;
 use super::layout::{Layout, Part};
 use super::question::Action;
 use crate::hunt::{overview, texts};
-use lab::error::Error;
+use lab_base::error::Error;
 use lab_core::hunt::Hunt;
 use lab_core::report::readable::print_wrapped;
 use lab_core::workbook::{Workbook, standing};

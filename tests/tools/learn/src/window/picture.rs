@@ -7,8 +7,8 @@
 use super::{Event, Scope, Window};
 use crate::book::State;
 use crate::{args, replay};
-use lab::browser;
-use lab::error::Error;
+use lab_base::browser;
+use lab_base::error::Error;
 use lab_core::report::readable::print_wrapped;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;

@@ -7,8 +7,8 @@
 use super::{Scope, Window};
 use crate::hint;
 use crate::terminal::{Input, Keys};
-use lab::error::Error;
-use lab::style;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::report::readable::print_wrapped;
 use lab_core::workbook::standing;
 

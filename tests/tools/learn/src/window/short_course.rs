@@ -10,11 +10,10 @@ use crate::book::State;
 use crate::short::fingerprint::fingerprint;
 use crate::short::{self as command, texts};
 use crate::untested::Untested;
-use lab::chapter::{Chapter, Task};
-use lab::error::Error;
-use lab::notes;
-use lab::route::Route;
-use lab::style::{Color, paint};
+use lab_base::chapter::{Chapter, Task};
+use lab_base::error::Error;
+use lab_base::notes;
+use lab_base::style::{Color, paint};
 use lab_core::report::readable::print_wrapped;
 use lab_core::run::trace::failures_dir;
 use lab_core::short::{self, Step};
@@ -22,6 +21,7 @@ use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::verdict::TestResult;
 use lab_core::workbook::{Workbook, standing};
+use lab_source::route::Route;
 
 impl<'w> Window<'w> {
     /// Returns the current stage's step, if we're on the short course and it has one.

@@ -3,24 +3,26 @@
 //!
 //! The generated workspace has three packages:
 //!
-//! - `labs/LAB` is the copy. Its test target [`TARGET`] is the program that we run.
+//! - The root package is the copy. Its test target [`TARGET`] is the program that we run.
 //! - `scenes` has the lab's scenes or figures, and depends on the copy.
 //! - `calls` keeps track of the function that's running. See [`functions`].
 
 use super::functions::{self, Function};
 use crate::workspace;
-use lab::build_folder;
-use lab::error::Error;
-use lab::skeleton::Sources;
+use lab_base::build_folder::{self, PROFILE};
+use lab_base::error::Error;
 use lab_core::build::cargo::{self, Package};
-use lab_core::build::scratch::write_if_changed;
+use lab_core::build::lab_copy::LearnerFiles;
+use lab_core::build::package::Code;
+use lab_core::build::workspace::Workspace;
 use lab_core::run::testing::{self, Side};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
-use lab_core::workbook::tables::read_table;
+use lab_core::workbook::tables::{read_table, set, table};
+use lab_source::skeleton::Sources;
 use serde_json::{Value, json};
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use toml::{Table, toml};
 
@@ -65,27 +67,27 @@ pub fn build(
     workbook: &Workbook,
     lab: &Lab,
     content: Content,
-    sources: &Sources,
+    files: &LearnerFiles,
 ) -> Result<Result<Program, String>, Error> {
     let mut functions = Vec::new();
-    let mut copy = sources.clone();
-    for (path, text) in &mut copy {
+    let mut edits = Vec::new();
+    let dir = format!("labs/{}", lab.name);
+    for (path, text) in &files.sources {
         if path.extension().is_some_and(|ext| ext == "rs") {
-            let file = format!("labs/{}/{}", lab.name, path.display()).replace('\\', "/");
-            *text = functions::instrument(&file, text, &mut functions);
+            edits.extend(functions::instrument(&dir, path, text, &mut functions));
         }
     }
 
-    // `cargo lab` builds the tests in a different directory, so they never wait for this build's
-    // lock.
-    let build_dir = build_folder::for_book(&workbook.root);
-    let dir = build_dir.join("yours").join(&lab.name).join(content.stem());
+    let name = format!("{}-your_{}", lab.name, content.stem());
+    let mut workspace = without_code(workbook, lab, content, &name)?;
+    workspace.add_sources(&dir, files.sources.clone(), &edits);
+    workspace.add_files(&dir, files.others.clone());
     let package = Package {
-        name: write_workspace(workbook, lab, content, &copy, &dir)?,
-        workspace: dir.join("Cargo.toml"),
-        build_dir: Some(build_dir),
-        // A changed file in the copy is always freshly written, so cargo can't miss the change.
-        parts: Vec::new(),
+        name,
+        code: Code::Prepared(Arc::new(workspace)),
+        // `cargo lab` builds the tests in a different directory, so they never wait for this
+        // build's lock.
+        build_dir: build_folder::for_book(&workbook.root),
         independent: Vec::new(),
         quiet: true,
         ..testing::package(workbook, lab, Side::Learner)
@@ -98,59 +100,62 @@ pub fn build(
     })
 }
 
-/// Writes the workspace, and returns the name of the copy's package.
-fn write_workspace(
+/// Returns the workspace whose root package is called `name`, without the learner's files.
+fn without_code(
     workbook: &Workbook,
     lab: &Lab,
     content: Content,
-    copy: &Sources,
-    dir: &Path,
-) -> Result<String, Error> {
+    name: &str,
+) -> Result<Workspace, Error> {
     let graded = workbook.graded_folder(&lab.name);
-    let name = format!("{}-your_{}", lab.name, content.stem());
     let scenes_name = format!("{name}-scenes");
-    // With this path, compiler errors and panics point to the learner's own files.
-    let member = format!("labs/{}", lab.name);
     let (library, mut dependencies) = workspace::read_library(lab, &graded)?;
     let scene_dependencies = workspace::scene_dependencies(workbook);
+    let mut workspace = workspace::empty(workbook)?;
 
     let calls = workbook.root.join("tests/live/src/yours/calls.rs");
-    write_library(&dir.join("calls"), "lab_calls", &calls, Table::new())?;
+    workspace.add_package("calls", library_manifest("lab_calls", &calls, Table::new()));
 
     let mut copy_dependencies = dependencies.clone();
-    copy_dependencies.extend(toml! { lab_calls.path = "../../calls" });
-    let mut manifest = workspace::package_manifest(&name, &library, copy_dependencies);
-    let lints = workspace::take_table(&mut read_table(&graded.join("Cargo.toml"))?, "lints");
+    copy_dependencies.extend(toml! { lab_calls.path = "calls" });
+    let mut manifest = workspace::package_manifest(name, &library, copy_dependencies);
     manifest.extend(toml! {
-        lints = lints
-        test = [{ name = TARGET, path = "main.rs", harness = false }]
+        lints = (table(&read_table(&graded.join("Cargo.toml"))?, "lints"))
+        test = [{ name = TARGET, path = "program/main.rs", harness = false }]
         dev-dependencies.live = (scene_dependencies["live"].clone())
-        dev-dependencies.scenes = { package = (scenes_name.as_str()), path = "../../scenes" }
+        dev-dependencies.scenes = { package = (scenes_name.as_str()), path = "scenes" }
     });
-    workspace::write_package(&dir.join(&member), &manifest, copy)?;
+    set(
+        &mut manifest,
+        &["lib", "path"],
+        format!("labs/{}/src/lib.rs", lab.name),
+    );
+    workspace.add_package("", manifest);
+    let main = Sources::from([("main.rs".into(), render_main(lab, content))]);
+    workspace.add_sources("program", main, &[]);
 
     let root = graded.join(content.stem()).with_extension("rs");
     dependencies.extend(scene_dependencies);
-    dependencies.insert(
-        name.clone(),
-        toml! { path = (format!("../{member}")) }.into(),
+    dependencies.insert(name.into(), toml! { path = ".." }.into());
+    workspace.add_package(
+        "scenes",
+        library_manifest(&scenes_name, &root, dependencies),
     );
-    write_library(&dir.join("scenes"), &scenes_name, &root, dependencies)?;
-
-    write_if_changed(
-        &dir.join(&member).join("main.rs"),
-        &render_main(lab, content),
-    )?;
 
     // Both packages are recompiled after every save, and a `debug_assert!` has to fail like it does
     // in the tests.
-    let settings = toml! {
-        incremental = true
-        debug-assertions = true
-    };
-    let profiles = [name.clone(), scenes_name].map(|package| (package, settings.clone().into()));
-    workspace::write_root(workbook, vec![member], profiles.into_iter().collect(), dir)?;
-    Ok(name)
+    for package in [name, &scenes_name] {
+        let settings = toml! {
+            incremental = true
+            debug-assertions = true
+        };
+        set(
+            &mut workspace.profiles,
+            &[PROFILE, "package", package],
+            settings,
+        );
+    }
+    Ok(workspace)
 }
 
 /// Returns the source of the program's `main.rs`. The learner's code has no bugs to switch on, so
@@ -168,10 +173,9 @@ fn render_main(lab: &Lab, content: Content) -> String {
     )
 }
 
-/// Writes the manifest of a library whose `root` file is outside of `dir`.
-fn write_library(dir: &Path, name: &str, root: &Path, dependencies: Table) -> Result<(), Error> {
+/// Returns the manifest of a library whose `root` file is in the workbook.
+fn library_manifest(name: &str, root: &Path, dependencies: Table) -> Table {
     let mut manifest = workspace::package_manifest(name, name, dependencies);
     manifest.extend(toml! { lib.path = (root.display().to_string()) });
-    fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
-    write_if_changed(&dir.join("Cargo.toml"), &manifest.to_string())
+    manifest
 }

@@ -67,13 +67,15 @@ impl Access {
     /// Returns what the compiler needs for the crate that cargo is building, or `None` if that's
     /// only our own code. Changes the `arguments` to use an incremental cache of the crate's role,
     /// because the common one has parts of the reference and of the hidden tests.
-    pub fn for_compiler(workbook: &Path, arguments: &mut [OsString]) -> io::Result<Option<Access>> {
+    pub fn for_compiler(arguments: &mut [OsString]) -> io::Result<Option<Access>> {
         let package = env::var("CARGO_PKG_NAME").unwrap_or_default();
         let crate_name = env::var("CARGO_CRATE_NAME").unwrap_or_default();
         let (lab, side) = package.rsplit_once('-').unwrap_or_default();
         let is_test = arguments.iter().any(|argument| argument == "--test");
-        let graded = workbook.join("tests/graded").join(lab);
-        let student = workbook.join("labs").join(lab);
+        // The compiler runs in the builder's copy, which is laid out like the workbook.
+        let copy = env::current_dir()?;
+        let graded = copy.join("tests/graded").join(lab);
+        let student = copy.join("labs").join(lab);
 
         let source = arguments
             .iter()
@@ -94,9 +96,7 @@ impl Access {
             let tests = test_sources(&graded, crate_name.ends_with("_hidden"))?;
             (Role::CompileGradedTests, [vec![student], tests].concat())
         } else {
-            // The source is `src/lib.rs`, in the lab or in a modified copy of it.
-            let dir = source.ancestors().nth(2).map(PathBuf::from);
-            (Role::CompileLibrary, dir.into_iter().collect())
+            (Role::CompileLibrary, vec![student])
         };
 
         let mut write = Vec::new();
@@ -120,8 +120,8 @@ impl Access {
             role,
             read,
             write: [write, caches].concat(),
-            package: path_in("CARGO_MANIFEST_DIR"),
-            current_dir: env::current_dir()?,
+            package: None,
+            current_dir: copy,
         }))
     }
 }

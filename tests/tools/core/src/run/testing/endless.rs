@@ -11,7 +11,7 @@ use crate::limits::Limits;
 use crate::run::channel;
 use crate::run::evidence::TestProcess;
 use crate::workbook::verdict::Verdict;
-use lab::error::Error;
+use lab_base::error::Error;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};

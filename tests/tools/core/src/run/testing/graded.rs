@@ -5,7 +5,7 @@ use crate::run::evidence::Evidence;
 use crate::workbook::manifest::{Kind, Test};
 use crate::workbook::points::Points;
 use crate::workbook::verdict::{TestResult, Verdict};
-use lab::error::Error;
+use lab_base::error::Error;
 use std::path::Path;
 
 /// The key that selects the public seeds. Like any key, it makes the simulator skip the failures

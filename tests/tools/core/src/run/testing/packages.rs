@@ -1,12 +1,10 @@
 //! Works out which Cargo package to build for a lab, and with which settings.
 
-use crate::build::build_folder;
 use crate::build::cargo::Package;
-use crate::build::freshness::Part;
-use crate::build::package::Module;
-use crate::hunt::Hunt;
+use crate::build::package::{Code, Module};
 use crate::workbook::Workbook;
 use crate::workbook::manifest::Lab;
+use lab_base::build_folder;
 use std::collections::BTreeMap;
 
 /// Whose code is under test.
@@ -18,21 +16,26 @@ pub enum Side {
 
 /// Returns the package that tests one `side` of `lab`. In a hunt, that's the hunt's package.
 pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
-    let (suffix, dir) = match side {
-        Side::Learner => ("lab", workbook.lab_folder(&lab.name)),
-        Side::Reference => ("solution", workbook.solution_folder(&lab.name)),
+    let (suffix, dir, code) = match side {
+        Side::Learner => (
+            "lab",
+            workbook.lab_folder(&lab.name),
+            Code::Learner(format!("labs/{}", lab.name)),
+        ),
+        Side::Reference => (
+            "solution",
+            workbook.solution_folder(&lab.name),
+            Code::InPlace,
+        ),
     };
 
-    let name = format!("{}-{suffix}", lab.name);
     let package = Package {
-        parts: Part::for_lab(&workbook.root, &lab.name, &name, &dir),
-        name,
+        name: format!("{}-{suffix}", lab.name),
         compiler_limits: lab.compiler_limits(),
         root: workbook.root.clone(),
         dir,
-        workspace: workbook.root.join("Cargo.toml"),
-        // The reference uses the same directory as a plain `cargo test`, and shares its crates.
-        build_dir: (side == Side::Learner).then(|| build_folder::for_workbook(&workbook.root)),
+        code,
+        build_dir: build_folder::for_workbook(&workbook.root),
         single_program: side == Side::Reference,
         quiet: false,
         planted: None,
@@ -42,23 +45,13 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
     };
 
     match &workbook.hunt {
-        Some(hunt) => for_hunt(hunt, package),
+        Some(hunt) => Package {
+            name: hunt.package_name(),
+            dir: hunt.package_dir(&workbook.root),
+            code: Code::Learner(hunt.code_dir()),
+            ..package
+        },
         None => package,
-    }
-}
-
-/// Adapts the learner's package for a hunt, which is built the same way but in its own workspace.
-fn for_hunt(hunt: &Hunt, base: Package) -> Package {
-    let name = hunt.package_name();
-    let dir = hunt.package_dir(&base.root);
-    let mut parts = Part::for_lab(&base.root, &hunt.lab, &name, &base.dir);
-    parts.retain(|part| !part.is_own_tests);
-    Package {
-        name,
-        parts,
-        workspace: dir.join("Cargo.toml"),
-        dir,
-        ..base
     }
 }
 

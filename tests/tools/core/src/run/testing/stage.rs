@@ -5,7 +5,7 @@ use crate::build::cargo::{self, Built};
 use crate::workbook::manifest::{Extra, Kind, Stage, Test};
 use crate::workbook::points::Points;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
-use lab::error::Error;
+use lab_base::error::Error;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::path::Path;

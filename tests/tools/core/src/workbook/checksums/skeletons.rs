@@ -5,9 +5,9 @@
 
 use super::hash_of;
 use crate::workbook::durable;
-use lab::archive::{self, Files};
-use lab::bundle::Release;
-use lab::error::Error;
+use lab_base::error::Error;
+use lab_source::bundle::Release;
+use lab_source::contents::{self, Files};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -43,7 +43,7 @@ impl Skeletons {
 /// They're derived from the references, so work in `labs` never gets into the list.
 pub fn append(root: &Path) -> Result<(), Error> {
     let Skeletons(mut entries) = Skeletons::read(root)?;
-    let release = Release::new(archive::of_folder(root).map_err(Error::file("read", root))?)?;
+    let release = Release::new(contents::of_folder(root).map_err(Error::file("read", root))?)?;
     for (path, file) in &release.files {
         let parts: Vec<&str> = path.split('/').collect();
         let is_starter = matches!(

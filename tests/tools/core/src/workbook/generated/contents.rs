@@ -4,8 +4,8 @@
 use super::Generated;
 use crate::workbook::Workbook;
 use crate::workbook::manifest::{Lab, Stage, WHOLE_INTRODUCTION};
-use lab::error::Error;
-use lab::route::Route;
+use lab_base::error::Error;
+use lab_source::route::Route;
 use std::fs;
 
 pub const FILE: &str = "book/src/SUMMARY.md";

@@ -5,7 +5,7 @@
 //! grading doesn't read it and cargo updates it when the manifest changes.
 
 use crate::workbook::{Workbook, durable};
-use lab::error::Error;
+use lab_base::error::Error;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
@@ -31,7 +31,7 @@ pub fn write(workbook: &Workbook, lab: &str) -> Result<(), Error> {
 
 /// Has cargo adapt the lock file in `dir` to its workspace, offline and without upgrading anything.
 pub fn resolve(dir: &Path) -> Result<(), Error> {
-    let output = lab::cargo::command()
+    let output = lab_base::cargo::command()
         .args(["update", "--workspace", "--offline", "--manifest-path"])
         .arg(dir.join("Cargo.toml"))
         .output()

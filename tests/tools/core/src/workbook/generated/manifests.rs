@@ -336,7 +336,7 @@ fn write_section(text: &mut String, header: &str, table: &Table) {
 }
 
 /// Joins two paths and resolves `..`, so that `a/b` and `../c` give `a/c`.
-fn join_path(dir: &str, path: &str) -> String {
+pub fn join_path(dir: &str, path: &str) -> String {
     let mut parts: Vec<&str> = dir.split('/').collect();
     for part in path.split('/') {
         match part {

@@ -3,7 +3,7 @@
 
 use super::{Lab, Stage, Step, Test, own_tasks};
 use crate::workbook::points::Points;
-use lab::skeleton::{self, Sources};
+use lab_source::skeleton::{self, Sources};
 use std::collections::BTreeSet;
 use std::path::Path;
 

@@ -1,8 +1,8 @@
 //! Adapts a lab's manifest for the route on which the learner writes the whole thing.
-//! [`lab::route`] explains how a route is switched on.
+//! [`lab_source::route`] explains how a route is switched on.
 
 use super::{Lab, Stage};
-use lab::route::Route;
+use lab_source::route::Route;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::path::Path;

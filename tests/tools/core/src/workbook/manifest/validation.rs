@@ -4,7 +4,7 @@
 
 use super::{Lab, Stage, line_of};
 use crate::workbook::points::Points;
-use lab::error::Error;
+use lab_base::error::Error;
 use std::path::Path;
 use toml::Spanned;
 
