@@ -128,6 +128,39 @@ async fn prepared_transactions_and_commits_survive_a_kill() {
     );
 }
 
+/// The first release with a `bank-server` wrote this directory, and was then killed. Its checkpoint
+/// has two accounts and the prepared `pay`. Its log commits a change to Bob, and prepares `open`.
+#[tokio::test]
+async fn the_data_of_the_first_release_opens_whole() {
+    let old = std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../../../tests/proofs/servers/two-phase-commit/fixtures/1e6562e");
+    let folder = TempDir::new().unwrap();
+    std::fs::create_dir(folder.path().join("participant")).unwrap();
+    for file in ["epoch", "participant/checkpoint", "participant/log"] {
+        std::fs::copy(old.join(file), folder.path().join(file)).unwrap();
+    }
+
+    let mut bank = Bank::start(&folder);
+    let mut client = bank.connect().await;
+    let all = client.ask(ALL).await;
+    assert!(
+        all.ends_with("(alice, 100) | (bob, 9) | SELECT 2 | idle"),
+        "{all}"
+    );
+    for gid in ["pay", "open"] {
+        let committed = client.ask(&format!("commit prepared '{gid}'")).await;
+        assert_eq!(committed, "COMMIT PREPARED | idle");
+    }
+    bank.kill();
+
+    let bank = Bank::start(&folder);
+    let all = bank.connect().await.ask(ALL).await;
+    assert!(
+        all.ends_with("(alice, 7) | (bob, 9) | (dave, 4) | SELECT 3 | idle"),
+        "{all}"
+    );
+}
+
 #[test]
 fn a_wrong_command_line_ends_it_with_the_usage() {
     let (code, said) = ends(&["--listne", "x"]);
