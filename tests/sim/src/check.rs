@@ -93,7 +93,7 @@ impl Violation {
 /// part of every state it visits, so keep it small and avoid storing times.
 ///
 /// ```
-/// # use sim::{*, example::*, judge::*};
+/// # use sim::{*, example::*, internal::{RunSpec, run}, judge::*};
 /// #[derive(Clone, PartialEq, Eq, Hash)]
 /// struct Small;
 /// impl Checker<Server> for Small {

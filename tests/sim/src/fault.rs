@@ -17,7 +17,7 @@ use std::time::Duration;
 /// [search](crate::judge::Search).
 ///
 /// ```
-/// # use sim::{*, example::*, judge::*};
+/// # use sim::{*, example::*, internal::{RunSpec, run}, judge::*};
 /// let crashing = scenario().with_faults(Faults { crash: 0.2, ..Faults::network() });
 /// # let failure = run(&crashing, Linearizable(Highest), &RunSpec::default()).failure;
 /// # assert!(failure.is_some(), "the server forgets");

@@ -24,7 +24,7 @@ use std::time::Duration;
 /// Everything that determines a run, apart from the seed.
 ///
 /// ```
-/// # use sim::{*, example::*, judge::*};
+/// # use sim::{*, example::*, internal::{RunSpec, run}, judge::*};
 /// let ann = |turn: &Turn<'_, Server>| {
 ///     (turn.nth < 3).then(|| Ask {
 ///         node: SERVER,

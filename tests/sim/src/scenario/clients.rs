@@ -27,7 +27,7 @@ pub struct Client<N: Node> {
 /// A client's retry policy. Each try is a separate [`Call`] with the same operation.
 ///
 /// ```
-/// # use sim::{*, example::*, judge::*};
+/// # use sim::{*, example::*, internal::{RunSpec, run}, judge::*};
 /// let bob = |turn: &Turn<'_, Server>| {
 ///     (turn.nth == 0).then(|| Ask {
 ///         node: SERVER,
@@ -113,7 +113,7 @@ pub struct Ask<N: Node> {
 /// What a client knows when it decides on its next operation.
 ///
 /// ```
-/// # use sim::{*, example::*, judge::*};
+/// # use sim::{*, example::*, internal::{RunSpec, run}, judge::*};
 /// let bob = |turn: &Turn<'_, Server>| {
 ///     Some(Ask {
 ///         node: SERVER,
@@ -141,7 +141,7 @@ pub struct Turn<'a, N: Node> {
     /// the explorer don't use the scenario's clients, so they never make these choices.
     ///
     /// ```
-    /// # use sim::{*, example::*, judge::*};
+    /// # use sim::{*, example::*, internal::{RunSpec, run}, judge::*};
     /// // Bob is busy throughout half of the runs, and takes his time in the others.
     /// let bob = |turn: &Turn<'_, Server>| {
     ///     let max_pause = if turn.run.again(1).chance(0.5) { 10 } else { 1_000 };
