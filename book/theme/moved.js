@@ -1,4 +1,5 @@
-// Forwards a shared run of a puzzle that has moved to another page. Readers keep these links, and they contain the reader's moves.
+// Forwards a shared run of a puzzle that has moved to another page. Readers keep these links, and they
+// contain the reader's moves.
 //
 // The old page has `<span data-run="PUZZLE" data-moved-to="PAGE.html">`.
 'use strict';
