@@ -155,12 +155,6 @@ impl<N: Node> Scene<N> {
         self
     }
 
-    /// Sets the seed to begin with, in place of 1.
-    pub fn seeded(mut self, seed: u32) -> Self {
-        self.about.seed = seed;
-        self
-    }
-
     /// Sets [`SceneAbout::facts`].
     pub fn with_facts(mut self, facts: Value) -> Self {
         self.about.facts = facts;

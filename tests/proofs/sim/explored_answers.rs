@@ -2,7 +2,8 @@
 
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
-use sim::explore::{Budget, Scope, explore};
+use sim::explore::{Budget, Scope};
+use sim::internal::explore::explore;
 use sim::{Scenario, Script, grade, ms};
 
 const FRONT: Addr = Addr(0);

@@ -5,7 +5,8 @@ use election::Bug;
 use jugs::{Jugs, NeverFour};
 use node::{Addr, Node};
 use odd::Odd;
-use sim::explore::{Budget, Choice, Counterexample, Explored, Scope, Verdict, explore, replay};
+use sim::explore::{Budget, Scope};
+use sim::internal::explore::{Choice, Counterexample, Explored, Verdict, explore, replay};
 use sim::{Checker, Scenario, Script, ms};
 use stage::{OneHolder, OneLeader, OneOutcome, committers, lenders, voters};
 

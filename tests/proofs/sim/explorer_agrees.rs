@@ -4,7 +4,8 @@
 use crate::{election, stage};
 use election::Bug;
 use node::{Addr, Node};
-use sim::explore::{Budget, Choice, Scope, wander};
+use sim::explore::{Budget, Scope};
+use sim::internal::explore::{Choice, wander};
 use sim::{Checker, Scenario, Script, ms};
 use stage::{OneHolder, OneLeader, OneOutcome, committers, lenders, voters};
 

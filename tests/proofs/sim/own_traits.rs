@@ -1,7 +1,8 @@
 //! A node's `Hash` and `Eq` are written by whoever writes the node: no verdict hangs on them.
 
 use node::{Addr, Ctx, LocalTime, Node, OpId};
-use sim::explore::{Budget, Explored, Scope, Verdict, explore};
+use sim::explore::{Budget, Scope};
+use sim::internal::explore::{Explored, Verdict, explore};
 use sim::{Checker, Scenario, Step, Violation};
 use std::hash::{Hash, Hasher};
 

@@ -3,7 +3,8 @@
 use crate::highest::{Design, Highest, NODES, Op};
 use crate::judge::{JUDGE, scenario};
 use node::Addr;
-use sim::explore::{Budget, Scope, explore};
+use sim::explore::{Budget, Scope};
+use sim::internal::explore::explore;
 use sim::internal::trace::{Event, Kind};
 use sim::internal::{RunSpec, run};
 use sim::judge::Search;

@@ -4,7 +4,8 @@
 use crate::{frail, odd, register};
 use odd::Odd;
 use register::{Add, Mistake, RELAY, SERVER};
-use sim::explore::{Budget, Scope, explore};
+use sim::explore::{Budget, Scope};
+use sim::internal::explore::explore;
 use sim::internal::{RunSpec, run};
 use sim::{Checker, Event, Faults, Step, Violation, grade, ms};
 use std::panic::catch_unwind;

@@ -2,7 +2,8 @@
 
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
-use sim::explore::{Budget, Scope, explore};
+use sim::explore::{Budget, Scope};
+use sim::internal::explore::explore;
 use sim::internal::{RunSpec, run};
 use sim::judge::Search;
 use sim::{Ask, Checker, Event, Faults, Scenario, Step, Violation, grade, ms};

@@ -34,8 +34,7 @@ mod draft;
 mod draws;
 mod execution;
 mod expand;
-#[doc(hidden)]
-pub mod fasthash;
+pub(crate) mod fasthash;
 mod keep;
 mod outside;
 mod replay;
@@ -43,177 +42,24 @@ mod run;
 mod scope;
 mod search;
 mod settle;
+mod start;
 mod state;
+mod verdict;
 mod walk;
 mod words;
 
-use crate::check::{Checker, Violation};
-use crate::panics::Panic;
-use crate::scenario::Scenario;
-use crate::script::Snapshot;
-use crate::success::Tally;
-use node::{Addr, Node};
-use std::fmt;
-
-#[doc(hidden)]
-pub use choice::{Act, Choice, NotAChoice};
-#[doc(hidden)]
-pub use execution::{BadSync, Drawn, Execution};
-#[doc(hidden)]
-pub use outside::Outside;
-#[doc(hidden)]
-pub use replay::replay;
 pub use scope::{Budget, STATES, Scope};
-#[doc(hidden)]
-pub use walk::{Sight, wander};
 
-/// What an exploration found.
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[doc(hidden)]
-pub struct Explored {
-    /// The number of distinct states.
-    pub states: usize,
-    /// The number of steps taken from those states.
-    pub steps: u64,
-    /// How many operations the scope's clients have, and how many responses were successes.
-    pub tally: Tally,
-    /// How many steps it takes to reach the most distant state.
-    pub depth: usize,
-    /// The result of the search.
-    pub verdict: Verdict,
-}
+pub(crate) use internal::*;
 
-/// The result of a search.
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[doc(hidden)]
-pub enum Verdict {
-    /// Every path in the scope was tried, and none breaks an invariant.
-    Exhausted,
-    /// A path breaks an invariant.
-    Violated(Counterexample),
-    /// The search gave up for this reason, which isn't a pass.
-    Unknown(String),
-}
-
-/// A path to a violation, which is the shortest one after the scope's prefix.
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[doc(hidden)]
-pub struct Counterexample {
-    /// The broken invariant.
-    pub violation: Violation,
-    /// The node where the violation was detected.
-    pub node: Addr,
-    /// The panic, if the violation is that a handler panicked.
-    pub panic: Option<Panic>,
-    /// The steps from the start, including the scope's prefix.
-    pub schedule: Vec<Choice>,
-}
-
-impl Explored {
-    /// Returns true if the entire scope was searched without a violation.
-    pub fn passed(&self) -> bool {
-        self.verdict == Verdict::Exhausted
-    }
-
-    /// Returns the counterexample, if there is one.
-    pub fn counterexample(&self) -> Option<&Counterexample> {
-        match &self.verdict {
-            Verdict::Violated(found) => Some(found),
-            Verdict::Exhausted | Verdict::Unknown(_) => None,
-        }
-    }
-}
-
-impl fmt::Display for Explored {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Explored { states, depth, .. } = self;
-        match &self.verdict {
-            Verdict::Exhausted => write!(
-                f,
-                "all {states} states, up to {depth} steps deep, are correct"
-            ),
-            Verdict::Unknown(reason) => write!(
-                f,
-                "unknown (not a pass): the search gave up after {reason}; make the scope smaller, \
-                 start it from a prefix, or raise its limit"
-            ),
-            Verdict::Violated(found) => write!(f, "{found}"),
-        }
-    }
-}
-
-impl fmt::Display for Counterexample {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Violation {
-            invariant, message, ..
-        } = &self.violation;
-        write!(
-            f,
-            "{invariant}: {message}, after {} steps:",
-            self.schedule.len()
-        )?;
-        for (i, choice) in self.schedule.iter().enumerate() {
-            write!(f, "\n{:>4}  {choice}", i + 1)?;
-        }
-        Ok(())
-    }
-}
-
-/// The error for a [prefix](Scope::after) that can't be followed.
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[doc(hidden)]
-pub struct BadPrefix {
-    /// The first step that can't be taken.
-    pub step: String,
-    /// Why the step can't be taken.
-    pub why: String,
-}
-
-impl fmt::Display for BadPrefix {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the schedule ends at `{}`: {}", self.step, self.why)
-    }
-}
-
-impl std::error::Error for BadPrefix {}
-
-/// Explores `scenario`, starting right after all its nodes have booted. The scope replaces the
-/// scenario's clients, faults and times.
-#[doc(hidden)]
-pub fn explore<N: Node, C: Checker<N>>(
-    scenario: &Scenario<N>,
-    checker: C,
-    scope: &Scope<N>,
-) -> Result<Explored, BadPrefix> {
-    scope.budget.assert_within_limits(scenario);
-    match search::Search::from_boot(scope, scenario, crate::erased::Erased::new(checker)) {
-        Ok(search) => search.run(),
-        Err(broken) => Ok(failed_at_boot(*broken)),
-    }
-}
-
-/// Explores from a script's current state. Scripting the first steps helps when a scope is too
-/// large.
-#[doc(hidden)]
-pub fn explore_from<N: Node, C: Checker<N>>(
-    snapshot: Snapshot<N, C>,
-    scope: &Scope<N>,
-) -> Result<Explored, BadPrefix> {
-    search::Search::from_snapshot(scope, snapshot).run()
-}
-
-/// Returns the result for a node that breaks an invariant or panics during its first boot.
-fn failed_at_boot(broken: expand::Broken) -> Explored {
-    Explored {
-        states: 0,
-        steps: 0,
-        tally: Tally::default(),
-        depth: 0,
-        verdict: Verdict::Violated(Counterexample {
-            violation: broken.violation,
-            node: broken.node,
-            panic: broken.panic,
-            schedule: Vec::new(),
-        }),
-    }
+/// What only the workbook's own crates need. They import it from `sim::internal::explore`.
+pub(crate) mod internal {
+    pub use super::choice::{Act, Choice, NotAChoice};
+    pub use super::execution::{BadSync, Drawn, Execution};
+    pub use super::fasthash::{Already, Fast, fingerprint};
+    pub use super::outside::Outside;
+    pub use super::replay::replay;
+    pub use super::start::{explore, explore_from};
+    pub use super::verdict::{BadPrefix, Counterexample, Explored, Verdict};
+    pub use super::walk::{Sight, wander};
 }

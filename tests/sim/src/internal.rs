@@ -25,6 +25,11 @@ pub mod drift {
     pub use crate::drift::*;
 }
 
+/// The explorer's steps and results.
+pub mod explore {
+    pub use crate::explore::internal::*;
+}
+
 /// The runs that a person steps through with `cargo lab explore`.
 pub mod interactive {
     pub use crate::interactive::*;

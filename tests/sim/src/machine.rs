@@ -34,7 +34,6 @@ pub struct Machine<N: Node> {
     held: VecDeque<Effect<N::Msg, N::Ret>>,
     paused: bool,
     syncing: bool,
-    boots: u32,
     /// Whether a script has damaged one of its files.
     pub(crate) is_damaged: bool,
     /// If set, each handler adds the source locations of its effects. A clone of the machine
@@ -52,14 +51,13 @@ impl<N: Node> Clone for Machine<N> {
             held: self.held.clone(),
             paused: self.paused,
             syncing: self.syncing,
-            boots: self.boots,
             is_damaged: self.is_damaged,
             origins: None,
         }
     }
 }
 
-/// Equality ignores the configuration, the number of boots, `is_damaged` and `origins`.
+/// Equality ignores the configuration, `is_damaged` and `origins`.
 impl<N: Node> PartialEq for Machine<N> {
     fn eq(&self, other: &Self) -> bool {
         self.addr == other.addr
@@ -119,7 +117,6 @@ impl<N: Node> Machine<N> {
             held: VecDeque::new(),
             paused: false,
             syncing: false,
-            boots: 0,
             is_damaged: false,
             origins: None,
         }
@@ -155,11 +152,6 @@ impl<N: Node> Machine<N> {
         self.held.iter()
     }
 
-    /// Returns how many times the node has been started.
-    pub fn boots(&self) -> u32 {
-        self.boots
-    }
-
     /// Returns the node, unless it is down.
     pub(crate) fn node(&self) -> Option<&N> {
         self.node.as_ref()
@@ -180,7 +172,6 @@ impl<N: Node> Machine<N> {
         random: &mut impl RandomSource,
         out: &mut Output<N>,
     ) -> Result<(), Panic> {
-        self.boots += 1;
         let _running = breadcrumb::begin::<(), (), ()>(&at, None);
         let mut env = HandlerEnv {
             disk: &mut self.disk,

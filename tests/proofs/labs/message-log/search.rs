@@ -31,7 +31,7 @@ use judge::Judge;
 use net::Net;
 use node::Addr;
 use nodes::{Effect, Event, EventId, Nodes, Shown, StateId, plain};
-use sim::explore::fasthash::{Already, fingerprint};
+use sim::internal::explore::{Already, fingerprint};
 use sim::{Scenario, Script};
 use std::collections::{HashSet, VecDeque};
 use std::hash::BuildHasherDefault;

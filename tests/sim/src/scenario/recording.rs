@@ -6,8 +6,7 @@ use crate::check::Violation;
 use node::Node;
 use std::collections::BTreeMap;
 
-/// The typed values that a trace's events refer to. [`Internal::draw`](super::Internal::draw)
-/// receives this.
+/// The typed values that a trace's events refer to. A scenario's `draw` function receives this.
 #[non_exhaustive]
 pub struct Recording<'a, N: Node> {
     /// The messages that aren't [dull](crate::Show::dull), by their IDs in the trace.
@@ -16,7 +15,7 @@ pub struct Recording<'a, N: Node> {
     pub calls: &'a [Call<N::Op, N::Ret>],
     /// The broken invariant, if there is one.
     pub violation: Option<&'a Violation>,
-    /// The scenario's [`focused`](super::Internal::focused) flag. It's true in a judge's run,
+    /// The scenario's `focused` flag. It's true in a judge's run,
     /// unless the entire run is wanted.
     pub focused: bool,
     /// If set, the trace has to keep everything that a reader may ask for, and mark the important

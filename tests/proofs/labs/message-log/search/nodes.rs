@@ -6,7 +6,7 @@ use dist_message_log::{
 use node::driver::{self, Files, Input, Moment, Output};
 use node::{Addr, LocalTime, Node, OpId, WallTime};
 use sim::Scenario;
-use sim::explore::fasthash::{Fast, fingerprint};
+use sim::internal::explore::{Fast, fingerprint};
 use std::collections::HashMap;
 use std::sync::Arc;
 
