@@ -219,11 +219,10 @@ fn a_late_rejection_leaves_a_newer_grant_alone() {
 }
 
 #[test]
-fn a_client_paused_past_its_deadline_keeps_the_lock_or_can_retake_it() {
+fn a_client_paused_past_its_deadline_loses_the_lock_and_can_retake_it() {
     grade("D-I8 KeepAlive", |t| {
-        // The reply arrives right away, but A is paused until its old deadline has passed. The
-        // lease never lapses in this run, so A may either keep the lock or give it up, as long as
-        // it sticks to its choice.
+        // The reply arrives right away, but A is paused until its old deadline has passed. By
+        // then, A can't tell whether a yes is about the lease that it had, or a newer one.
         t.script(&sessions(&[A]), watched(), |w| {
             takes(w, A, FREE);
             w.run_until(TTL, |w| renewals(w, A) == 2);
@@ -231,18 +230,11 @@ fn a_client_paused_past_its_deadline_keeps_the_lock_or_can_retake_it() {
             w.run_for(ms(700));
             w.resume(A);
             w.run_for(ms(100));
-            let has_kept_it = believes(w, A);
             for _ in 0..19 {
                 w.run_for(ms(100));
-                if has_kept_it {
-                    holds(w, A, "A kept the lock after its pause, and the server is replying");
-                } else {
-                    doubts(w, A, "A lost the lock during its pause and hasn't locked again");
-                }
+                doubts(w, A, "A only read the server's yes after its deadline");
             }
-            if !has_kept_it {
-                takes(w, A, "A has lost the lock, and its lease has expired");
-            }
+            takes(w, A, "A has lost the lock, and its lease has expired");
         });
     });
 }
