@@ -10,6 +10,11 @@ pub fn slashed(path: &Path) -> String {
     path.to_string_lossy().replace(MAIN_SEPARATOR, "/")
 }
 
+/// Reads a UTF-8 file. The error names it.
+pub fn read_text(path: &Path) -> Result<String, Error> {
+    fs::read_to_string(path).map_err(Error::file("read", path))
+}
+
 /// Like [`fs::canonicalize`], but returns `C:\work` instead of `\\?\C:\work`. Many programs can't
 /// use the second form, and it doesn't compare equal to the first.
 pub fn canonicalize(path: &Path) -> io::Result<PathBuf> {

@@ -4,8 +4,8 @@
 //! comments around it, but then the page shows lines that the reference no longer has.
 
 use crate::output::report;
-use crate::text::read_text;
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::text::diff::unified;
 use lab_core::text::patch::Patch;
 use lab_core::workbook::Workbook;

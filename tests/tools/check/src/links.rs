@@ -2,9 +2,9 @@
 //! must exist, and so must the heading, anchor or lines that it refers to.
 
 use crate::output::report;
-use crate::text::read_text;
 use crate::{anchors, raw_markdown};
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_base::style;
 use lab_core::workbook::manifest::line_of;
 use lab_core::workbook::{Workbook, trace_of};

@@ -2,8 +2,8 @@
 //! leave out of a *handout*, the copy of the workbook that students get.
 
 use crate::output::report;
-use crate::text::read_text;
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::line_of;
 use lab_pages::{markdown, marks, quotes};

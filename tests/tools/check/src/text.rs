@@ -1,14 +1,10 @@
 //! Helpers for the checks that read chapters and other text files.
 
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{Workbook, standing};
-use std::fs;
 use std::path::Path;
-
-pub fn read_text(path: &Path) -> Result<String, Error> {
-    fs::read_to_string(path).map_err(Error::file("read", path))
-}
 
 /// Reads a stage's chapter, followed by the pages that continue it.
 pub fn read_chapter(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<String, Error> {

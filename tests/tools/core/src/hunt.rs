@@ -18,9 +18,9 @@ use crate::workbook::manifest::{self, Catalogue, Lab};
 use crate::workbook::progress::Progress;
 use crate::workbook::{Workbook, durable};
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_source::route::Route;
 use serde::Deserialize;
-use std::fs;
 use std::path::Path;
 
 /// Opens a hunt's block. It's an HTML comment so that a preview of the page doesn't show it, and
@@ -52,7 +52,7 @@ pub fn all(workbook: &Workbook) -> Result<Vec<Hunt>, Error> {
 pub fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Hunt>, Error> {
     let mut hunts = Vec::new();
     for file in bugs::pages(&workbook.graded_folder(&lab.name).join("bugs"))? {
-        let page = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
+        let page = read_text(&file)?;
         hunts.extend(Hunt::parse(&file, &page, lab)?);
     }
     hunts.sort_by_key(|hunt| hunt.minutes);

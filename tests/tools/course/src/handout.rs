@@ -23,6 +23,7 @@ use crate::options::Handout as Options;
 use crate::text::print_escaped;
 use files::Files;
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_base::portable::resolved;
 use lab_base::style;
 use lab_core::hunt;
@@ -423,10 +424,6 @@ fn is_for_authors(file: &Path) -> Result<bool, Error> {
     }
     let bytes = fs::read(file).map_err(Error::file("read", file))?;
     Ok(marks::is_for_authors(&String::from_utf8_lossy(&bytes)))
-}
-
-fn read_text(path: &Path) -> Result<String, Error> {
-    fs::read_to_string(path).map_err(Error::file("read", path))
 }
 
 fn write_text(path: &Path, text: &str) -> Result<(), Error> {

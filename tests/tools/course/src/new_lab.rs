@@ -5,6 +5,7 @@
 //! as for any lab.
 
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_base::style;
 use lab_core::names::CHECKS;
 use lab_core::workbook::generated::{self, contents, lock_file};
@@ -101,7 +102,7 @@ fn library_name(workbook: &Workbook, name: &str) -> Result<String, Error> {
     let library = format!("dist_{}", name.replace('-', "_"));
     for lab in &workbook.labs {
         let path = workbook.solution_folder(&lab.name).join("Cargo.toml");
-        let manifest = fs::read_to_string(&path).map_err(Error::file("read", &path))?;
+        let manifest = read_text(&path)?;
         if manifest.contains(&format!("\"{library}\"")) {
             return Ok(library + "_lab");
         }

@@ -8,6 +8,7 @@
 
 use lab_base::built_from::{self, BuiltFrom};
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_base::programs::Program;
 use lab_base::{build_folder, cargo, machine, portable};
 use std::collections::BTreeSet;
@@ -90,7 +91,7 @@ impl Build {
     fn write_workspace(&self) -> Result<(), Error> {
         let read = |name: &str| {
             let path = self.workspace.join(name);
-            fs::read_to_string(&path).map_err(Error::file("read", &path))
+            read_text(&path)
         };
         let path_to = |dir: &str| {
             let path = portable::slashed(&self.workspace.join(dir));
@@ -191,7 +192,7 @@ impl Build {
     /// Returns the files that `executable` and the simulator were built from, and their manifests.
     fn sources(&self, executable: &Path) -> Result<Vec<PathBuf>, Error> {
         let dep_info = executable.with_extension("d");
-        let mut text = fs::read_to_string(&dep_info).map_err(Error::file("read", &dep_info))?;
+        let mut text = read_text(&dep_info)?;
         if self.program == Program::Learn {
             // The file is missing if the simulator didn't compile, which the first test reports.
             text += &fs::read_to_string(executable.with_file_name("libsim.d")).unwrap_or_default();

@@ -5,9 +5,9 @@ use crate::args;
 use crate::exercises::{self, has_feature};
 use lab_base::error::{Error, GOOD};
 use lab_base::machine::advice_after_build;
+use lab_base::portable::read_text;
 use lab_core::build::cargo;
 use lab_core::workbook::{Workbook, checksums};
-use std::fs;
 
 const MANIFEST: &str = "tests/exercises/bench/Cargo.toml";
 
@@ -61,7 +61,7 @@ fn no_benchmark_error(workbook: &Workbook, manifest: &str, name: &str) -> Error 
 fn read_manifest(workbook: &Workbook) -> Result<String, Error> {
     let path = workbook.root.join(MANIFEST);
     if path.exists() || checksums::listed(&workbook.root)?.contains_key(MANIFEST) {
-        fs::read_to_string(&path).map_err(Error::file("read", &path))
+        read_text(&path)
     } else {
         Ok(String::new())
     }

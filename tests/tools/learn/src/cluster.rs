@@ -9,12 +9,12 @@ use crate::exercises::{self, CHALLENGES, SHARDS};
 use lab_base::build_folder;
 use lab_base::error::Error;
 use lab_base::machine::advice_after_build;
+use lab_base::portable::read_text;
 use lab_core::build::cargo;
 use lab_core::workbook::design_costs::REFERENCE;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{Workbook, results, standing};
 use serde_json::json;
-use std::fs;
 use std::hash::{BuildHasher, RandomState};
 use std::process::Command;
 
@@ -120,7 +120,7 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Real) -> Result<Command, E
         _ => ("learner", "challenges_lab"),
     };
     let path = workbook.root.join("tests/exercises/cluster/Cargo.toml");
-    let manifest = fs::read_to_string(&path).map_err(Error::file("read", &path))?;
+    let manifest = read_text(&path)?;
     if !exercises::has_feature(&manifest, feature) {
         return fail(
             "this handout doesn't include the reference solution, so you can't use --solution",

@@ -4,6 +4,7 @@
 
 use crate::test_run;
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_base::style;
 use lab_core::build::cargo;
 use lab_core::report::readable::print_wrapped;
@@ -13,7 +14,6 @@ use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::Verdict;
 use lab_core::workbook::{Workbook, durable};
 use lab_debugger::{Trace, name_of};
-use std::fs;
 use std::sync::atomic::AtomicBool;
 
 /// How many keys share one `.with(…)` line of a generated test.
@@ -100,7 +100,7 @@ pub fn save_run(
     }
 
     let file = workbook.lab_folder(&lab.name).join("tests/mine.rs");
-    let mut text = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
+    let mut text = read_text(&file)?;
     let is_graded = lab
         .stages
         .iter()

@@ -2,6 +2,7 @@
 
 use crate::{args, list};
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::report::readable::print_wrapped;
 use lab_core::short::LEAVE;
 use lab_core::source::learner_sources;
@@ -10,7 +11,6 @@ use lab_core::workbook::{Workbook, results, standing};
 use lab_source::modules::LIBRARY;
 use lab_source::route::Route;
 use lab_source::skeleton;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 pub fn command(workbook: &Workbook, args: &args::Route) -> Result<(), Error> {
@@ -76,7 +76,7 @@ fn only_one_route(workbook: &Workbook, lab: &Lab) -> Error {
 
 fn starter_library(workbook: &Workbook, lab: &Lab) -> Result<String, Error> {
     let file = workbook.solution_folder(&lab.name).join(LIBRARY);
-    fs::read_to_string(&file).map_err(Error::file("read", &file))
+    read_text(&file)
 }
 
 /// Rewrites the learner's `lib.rs`, after restoring any of the route's files that they deleted.
@@ -92,7 +92,7 @@ fn switch(workbook: &Workbook, lab: &Lab, route: Route) -> Result<(), Error> {
     workbook.require_lib(name)?;
     let dir = workbook.lab_folder(name);
     let file = dir.join(LIBRARY);
-    let library = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
+    let library = read_text(&file)?;
     // With only one of the two blocks, both routes would end up being compiled.
     let has_way_back = |switched: &String| lab.route.switch_on(switched).is_some();
     let Some(switched) = route.switch_on(&library).filter(has_way_back) else {

@@ -10,47 +10,54 @@
 use crate::markers::{self, Marked, ParseError};
 use crate::rust_text::{code_only, next_body};
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use std::collections::BTreeMap;
-use std::fs;
+use std::fs::{self, FileType};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use walkdir::{DirEntry, WalkDir};
 
 /// The text of each file by its path in the package, such as `src/lib.rs`.
 pub type Sources = BTreeMap<PathBuf, String>;
 
 /// Reads all files under the package's `src`, except hidden ones.
 pub fn read_sources(package: &Path) -> Result<Sources, Error> {
-    let mut sources = Sources::new();
-    collect(package, Path::new("src"), &mut sources)?;
-    Ok(sources)
+    read_as_sources(&package.join("src"))
 }
 
 /// Like [`read_sources`], but treats `dir` itself as the `src` directory.
 pub fn read_as_sources(dir: &Path) -> Result<Sources, Error> {
-    let mut files = Sources::new();
-    collect(dir, Path::new(""), &mut files)?;
-    let in_src = |(path, text)| (Path::new("src").join(path), text);
-    Ok(files.into_iter().map(in_src).collect())
-}
-
-fn collect(package: &Path, relative: &Path, sources: &mut Sources) -> Result<(), Error> {
-    let dir = package.join(relative);
-    for entry in fs::read_dir(&dir).map_err(Error::file("read", &dir))? {
-        let entry = entry.map_err(Error::file("read", &dir))?;
-        let relative = relative.join(entry.file_name());
-        let path = entry.path();
-        let kind = entry.file_type().map_err(Error::file("read", &path))?;
-        if entry.file_name().to_string_lossy().starts_with('.') {
-            continue;
-        }
-        if kind.is_dir() {
-            collect(package, &relative, sources)?;
-        } else if path.is_file() {
-            let text = fs::read_to_string(&path).map_err(Error::file("read", &path))?;
-            sources.insert(relative, text);
+    let mut sources = Sources::new();
+    for (path, _) in visible_entries(dir)? {
+        let file = dir.join(&path);
+        if file.is_file() {
+            sources.insert(Path::new("src").join(path), read_text(&file)?);
         }
     }
-    Ok(())
+    Ok(sources)
+}
+
+/// Lists what's under `dir`, relative to it, with each directory before its contents. Skips hidden
+/// files, and doesn't follow the symlinks in there.
+pub fn visible_entries(dir: &Path) -> Result<Vec<(PathBuf, FileType)>, Error> {
+    let is_visible = |entry: &DirEntry| !entry.file_name().as_encoded_bytes().starts_with(b".");
+    let mut entries = Vec::new();
+    for entry in WalkDir::new(dir)
+        .min_depth(1)
+        .into_iter()
+        .filter_entry(is_visible)
+    {
+        let entry = entry.map_err(|error| {
+            let path = error.path().unwrap_or(dir).to_path_buf();
+            let cause = error
+                .into_io_error()
+                .expect("only symlinks can form a loop");
+            Error::file("read", &path)(cause)
+        })?;
+        let path = entry.path().strip_prefix(dir).unwrap_or(entry.path());
+        entries.push((path.into(), entry.file_type()));
+    }
+    Ok(entries)
 }
 
 /// Returns the skeleton of the reference solution in the directory `solution`.

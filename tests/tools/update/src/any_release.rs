@@ -1,9 +1,9 @@
 //! Reads the labs of a workbook that may be from an earlier release than this program.
 
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{self, Catalogue, Lab};
-use std::fs;
 use std::path::Path;
 use toml::{Table, Value};
 
@@ -25,7 +25,7 @@ pub fn read_workbook(root: &Path) -> Result<Workbook, Error> {
 
 /// Reads a `lab.toml` from any release.
 pub fn read_lab(file: &Path) -> Result<Lab, Error> {
-    let text = fs::read_to_string(file).map_err(Error::file("read", file))?;
+    let text = read_text(file)?;
     let invalid = |message: &str| Error::Manifest {
         file: file.to_path_buf(),
         line: 1,

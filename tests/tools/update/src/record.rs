@@ -16,6 +16,7 @@
 use crate::plan::{Action, Plan, Step, is_missing};
 use lab_base::error::Error;
 use lab_base::portable;
+use lab_base::portable::read_text;
 use lab_core::source::backup;
 use lab_core::workbook::durable;
 use lab_source::contents::{self, File};
@@ -204,7 +205,7 @@ pub fn direction(record: &Path) -> Direction {
 /// Reads the paths in `files.txt`, except those of the files that were kept.
 fn changed_paths(record: &Path) -> Result<Vec<String>, Error> {
     let list = record.join(LIST_FILE);
-    let text = fs::read_to_string(&list).map_err(Error::file("read", &list))?;
+    let text = read_text(&list)?;
     let path_if_changed = |line: &str| {
         let mut fields = line.split('\t');
         let action = fields.next()?;

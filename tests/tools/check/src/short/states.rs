@@ -6,9 +6,9 @@
 //! version* is a tempting but wrong solution that we ask the learner to try first.
 
 use crate::further;
-use crate::text::read_text;
 use crate::wrong::{self, WrongSolution};
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::short::{self, Step};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;

@@ -5,9 +5,9 @@
 //! changes other code needs a diff in the lab's `tasks.md` that undoes it, in the format of
 //! [`wrong`].
 
-use crate::text::read_text;
 use crate::wrong::{self, WrongSolution};
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_source::skeleton::{self, Sources};

@@ -7,7 +7,7 @@
 use crate::workbook::durable;
 use lab_base::error::Error;
 use lab_source::modules;
-use lab_source::skeleton::Sources;
+use lab_source::skeleton::{Sources, visible_entries};
 use std::collections::BTreeMap;
 use std::fs::{self, FileType};
 use std::io::{self, ErrorKind};
@@ -26,27 +26,9 @@ pub fn to_files(sources: &Sources) -> Files {
 
 /// Lists what's under `src`, except for hidden files, with each directory before its contents.
 fn entries(package: &Path) -> Result<Vec<(PathBuf, FileType)>, Error> {
-    let mut found = Vec::new();
-    let mut unvisited = vec![PathBuf::from("src")];
-    while let Some(relative) = unvisited.pop() {
-        let dir = package.join(&relative);
-        for entry in fs::read_dir(&dir).map_err(Error::file("read", &dir))? {
-            let entry = entry.map_err(Error::file("read", &dir))?;
-            if entry.file_name().as_encoded_bytes().starts_with(b".") {
-                continue;
-            }
-
-            let kind = entry
-                .file_type()
-                .map_err(Error::file("read", &entry.path()))?;
-            let relative = relative.join(entry.file_name());
-            if kind.is_dir() {
-                unvisited.push(relative.clone());
-            }
-            found.push((relative, kind));
-        }
-    }
-    Ok(found)
+    let entries = visible_entries(&package.join("src"))?;
+    let in_src = |(path, kind)| (Path::new("src").join(path), kind);
+    Ok(entries.into_iter().map(in_src).collect())
 }
 
 /// Returns the files that the compiler reads, for comparing and searching. Invalid UTF-8 is

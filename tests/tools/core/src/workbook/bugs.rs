@@ -8,6 +8,7 @@ use crate::text::patch::Patch;
 use crate::workbook::Workbook;
 use crate::workbook::manifest::{Lab, Stage, line_of};
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_source::skeleton::{self, Sources};
 use std::cmp::Ordering;
 use std::fs;
@@ -98,7 +99,7 @@ struct Field<'t> {
 pub fn read_bugs(graded: &Path, lab: &Lab) -> Result<Vec<Bug>, Error> {
     let mut bugs = Vec::new();
     for file in pages(&graded.join("bugs"))? {
-        let text = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
+        let text = read_text(&file)?;
         bugs.push(parse_bug(&file, &text, lab)?);
     }
     bugs.sort_by(|a: &Bug, b: &Bug| natural_order(&a.id, &b.id));
@@ -133,7 +134,7 @@ pub fn read_variants(workbook: &Workbook, lab: &Lab) -> Result<Vec<Variant>, Err
 fn variants_in(parent: &Path, lab: &Lab) -> Result<Vec<Variant>, Error> {
     let mut variants = Vec::new();
     for file in pages(parent)? {
-        let text = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
+        let text = read_text(&file)?;
         let page = Page::parse(&file, &text)?;
         let stem = file
             .file_stem()

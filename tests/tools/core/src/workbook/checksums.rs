@@ -10,6 +10,7 @@ pub mod version;
 use crate::workbook::Workbook;
 use crate::workbook::durable;
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 pub use lab_base::root::{HANDED_OUT, is_handed_out};
 use lab_source::contents;
 pub use lab_source::file_list::LIST;
@@ -88,7 +89,7 @@ pub fn is_hash_of(listed: &str, bytes: &[u8]) -> bool {
 /// Reads a text file, or returns an empty string if it doesn't exist.
 pub fn read_or_empty(path: &Path) -> Result<String, Error> {
     if path.is_file() {
-        fs::read_to_string(path).map_err(Error::file("read", path))
+        read_text(path)
     } else {
         Ok(String::new())
     }

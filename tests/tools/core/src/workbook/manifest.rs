@@ -21,6 +21,7 @@ use crate::workbook::limits_table::LimitsTable;
 use crate::workbook::points::Points;
 use crate::workbook::verdict::{as_name, as_sentence};
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_source::route::Route;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -412,12 +413,12 @@ pub fn sort(labs: &mut [Lab]) {
 }
 
 pub fn read_toml<T: for<'de> Deserialize<'de>>(file: &Path) -> Result<T, Error> {
-    parse(file, &read(file)?)
+    parse(file, &read_text(file)?)
 }
 
 /// Reads and validates a `lab.toml`, and loads the costs file next to it if there is one.
 pub fn read_lab(file: &Path) -> Result<Lab, Error> {
-    let text = read(file)?;
+    let text = read_text(file)?;
     let mut lab: Lab = parse(file, &text)?;
     let costs = file.with_file_name(design_costs::FILE);
     if costs.is_file() {
@@ -446,13 +447,9 @@ pub fn read_lab(file: &Path) -> Result<Lab, Error> {
 /// Checks that a lab's points add up. [`read_lab`] doesn't, so that an author can try a
 /// half-written lab.
 pub fn check_points(file: &Path) -> Result<(), Error> {
-    let text = read(file)?;
+    let text = read_text(file)?;
     let lab: Lab = parse(file, &text)?;
     validate_points(&lab).map_err(|error| error.in_file(file, &text))
-}
-
-fn read(file: &Path) -> Result<String, Error> {
-    fs::read_to_string(file).map_err(Error::file("read", file))
 }
 
 pub fn parse<T: for<'de> Deserialize<'de>>(file: &Path, text: &str) -> Result<T, Error> {

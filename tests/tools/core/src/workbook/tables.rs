@@ -2,12 +2,12 @@
 //! is derived from another.
 
 use lab_base::error::Error;
-use std::fs;
+use lab_base::portable::read_text;
 use std::path::Path;
 use toml::{Table, Value};
 
 pub fn read_table(path: &Path) -> Result<Table, Error> {
-    let text = fs::read_to_string(path).map_err(Error::file("read", path))?;
+    let text = read_text(path)?;
     text.parse::<Table>().map_err(|error| Error::Manifest {
         file: path.to_path_buf(),
         line: 1,

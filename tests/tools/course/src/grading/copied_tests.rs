@@ -12,6 +12,7 @@
 use crate::submissions::skeleton::{OWN_TESTS, Work};
 use crate::text::listed;
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::workbook::checksums;
 use lab_source::rust_text;
 use std::collections::BTreeSet;
@@ -125,7 +126,7 @@ impl GradedTests {
             {
                 continue;
             }
-            let text = fs::read_to_string(&path).map_err(Error::file("read", &path))?;
+            let text = read_text(&path)?;
             if path.ends_with(REFEREE) {
                 let bodies = functions(&text).into_iter().map(|function| function.body);
                 referee.extend(bodies.map(|body| text[body].to_string()));

@@ -12,6 +12,7 @@ use super::copied_tests;
 use crate::results::record::HIDDEN_PREFIX;
 use crate::roster::encoding;
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::points::Points;
@@ -56,7 +57,7 @@ impl HiddenTests {
             )));
         }
 
-        let code = fs::read_to_string(&source).map_err(Error::file("read", &source))?;
+        let code = read_text(&source)?;
         let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
         let text = encoding::decode(&bytes).map_err(|_| {
             Error::Usage(format!(

@@ -7,6 +7,7 @@
 use super::hidden::{self, HiddenTests};
 use lab_base::build_folder::PROFILE;
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::workbook::generated::programs;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::stage_set::StageSet;
@@ -50,7 +51,7 @@ pub fn add(lab: &Lab, assigned: &StageSet, hidden: &HiddenTests, root: &Path) ->
 }
 
 fn append(path: &Path, suffix: &str) -> Result<(), Error> {
-    let text = fs::read_to_string(path).map_err(Error::file("read", path))?;
+    let text = read_text(path)?;
     fs::write(path, text + suffix).map_err(Error::file("write", path))
 }
 

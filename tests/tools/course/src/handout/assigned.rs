@@ -5,10 +5,11 @@
 //! The command line names either some labs, or an assignment from the course file. A handout for an
 //! assignment is cumulative: the one for week 3 also has the labs and hunts of weeks 1 and 2.
 
-use super::{read_text, write_text};
+use super::write_text;
 use crate::options::Handout as Options;
 use crate::syllabus::Assignment;
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::assignments::{Assignments, Due};
 use lab_core::workbook::stage_set::StageSet;

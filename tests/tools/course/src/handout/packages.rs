@@ -5,8 +5,9 @@
 //! lab. Otherwise the removal cascades. A package that requires a removed package is removed too.
 //! If the dependency is optional, only the features and targets that need it are removed.
 
-use super::{bench, profiles, read_text};
+use super::{bench, profiles};
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::workbook::generated::manifests::inherited_dependencies;
 use lab_core::workbook::tables::read_table;
 use std::collections::{BTreeMap, BTreeSet};

@@ -5,8 +5,9 @@
 //! solution. A link to a missing page becomes plain text.
 
 use super::packages::join_normalized;
-use super::{bench, files, read_text, without_diff, write_text};
+use super::{bench, files, without_diff, write_text};
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::workbook::{Workbook, trace_of};
 use lab_pages::markdown::{self, includes};
 use std::fs;

@@ -5,8 +5,9 @@
 //! solution's line can be exempted with `<!-- may stay -->`. On our own pages,
 //! `cargo lab check files` only allows other such lines in text that's marked as a solution.
 
-use super::{Options, max_hints, read_text, write_text};
+use super::{Options, max_hints, write_text};
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_base::style;
 use lab_core::workbook::Workbook;
 use lab_pages::markdown;

@@ -6,8 +6,9 @@
 //! `{{#solution …}}` directives show.
 
 use super::pages::files_shown_by;
-use super::{read_text, write_text};
+use super::write_text;
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_pages::markdown;
 use lab_pages::marks::{self, DESIGN, REFERENCE};
 use std::collections::BTreeSet;

@@ -77,8 +77,6 @@ fn observe<'r>(run: &'r Run, event: &'r Event) -> Observed<'r> {
         to: event.to,
         text: match event.kind() {
             Kind::Write => event.file().unwrap_or_default(),
-            // Traces from older releases don't have a timer's full text.
-            Kind::Timer | Kind::Set | Kind::Unset => event.label(),
             _ => run.source(event).full_text(),
         },
         is_lost: drop_event.is_some_and(|drop_event| run.event(drop_event).time() == event.time()),

@@ -3,6 +3,7 @@
 
 use crate::args;
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_core::run::regressions;
 use lab_core::run::testing::{self, Filter, Settings, Side};
 use lab_core::run::trace;
@@ -28,7 +29,7 @@ pub fn fragment(
     if let Some(file) = &args.schedule {
         let in_workbook = workbook.root.join(file);
         let file = if file.is_file() { file } else { &in_workbook };
-        let text = fs::read_to_string(file).map_err(Error::file("read", file))?;
+        let text = read_text(file)?;
         return Ok(schedule_fragment(&text));
     }
 
