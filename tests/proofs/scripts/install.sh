@@ -184,6 +184,16 @@ grep -rq 'Lent for the short course: task 3.2' labs/message-log/src || fail "sho
 short_course short-finished 11 lock:3 raft:2 hash-ring:6 cache:4 message-log:4 two-phase-commit:3
 ! grep -r 'Lent for the short course: task 3.2' labs/message-log/src || fail "short-finished: the learner's task 3.2 was replaced"
 
+# The last release's own commands say how many steps are done.
+begin "$place/${releases[-1]}"
+said=$(cargo lab short --yes 2>&1 && cargo lab solution lock --write --yes 2>&1) || fail "short-last: $said"
+write_progress 99 lock:3
+sed -i 's/"labs":/"short":/' .lab/progress.json
+steps=$(cargo lab list 2>&1 | grep -c '^  done ') || fail "short-last: no step is done before the update"
+said=$("$lab" update 2>&1) || fail "short-last: update: $said"
+said=$(runner list 2>&1) && [[ $(grep -c '^  done ' <<<"$said") -eq $steps ]] || fail "short-last: $steps steps were done: $said"
+echo "ok      short-last: $steps steps stay done"
+
 finish_and_update() { # NAME COMMIT COMMAND…
   local name labs stages withheld points said
   mapfile -t labs < <(printf '%s\n' tests/graded/*/lab.toml | cut -d / -f 3)

@@ -54,14 +54,22 @@ pub fn lent(workbook: &Workbook, lab: &Lab) -> BTreeSet<String> {
 
 /// Hides the lent tasks from `workbook`. If there are any, the learner is on the short course, and
 /// this also loads [`Workbook::steps`].
-pub fn view(mut workbook: Workbook) -> Result<Workbook, Error> {
+pub fn view(workbook: Workbook) -> Result<Workbook, Error> {
+    view_with(workbook, steps)
+}
+
+/// Like [`view`], but gets the steps from `read_steps`, which is given the workbook's root.
+pub fn view_with(
+    mut workbook: Workbook,
+    read_steps: fn(&Path) -> Result<Vec<Step>, Error>,
+) -> Result<Workbook, Error> {
     let texts = |lab: &Lab| learner_sources::texts(&workbook.lab_folder(&lab.name));
     let sources: Vec<_> = workbook.labs.iter().map(texts).collect();
     if sources.iter().all(|files| lending::tasks(files).is_empty()) {
         return Ok(workbook);
     }
 
-    workbook.steps = steps(&workbook.root)?;
+    workbook.steps = read_steps(&workbook.root)?;
     for (lab, files) in workbook.labs.iter_mut().zip(&sources) {
         lab.hide_lent_tasks(lending::tasks(files), files, &workbook.steps);
     }

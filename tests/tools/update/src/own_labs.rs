@@ -104,8 +104,8 @@ fn is_in_lab(lab: &str, path: &str) -> bool {
         .any(|parent| path.starts_with(&format!("{parent}/{lab}/")))
 }
 
-/// Returns true if the workbook's `lab.toml` at `path` and the release's have no test in common. A
-/// test's name never changes, so two versions of one lab always share some.
+/// Returns true if the workbook's `lab.toml` at `path` and the release's have no test in common. Two
+/// versions of one lab always share some, once the old one's tests have today's names.
 fn is_different_lab(root: &Path, path: &str, new: &[u8]) -> Result<bool, Error> {
     let test_names = |lab: Lab| -> BTreeSet<String> {
         lab.stages

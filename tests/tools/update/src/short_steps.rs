@@ -130,5 +130,5 @@ fn is_same_stage(a: &Step, b: &Step) -> bool {
 
 /// Reads the workbook, cut down to the tasks of the short course.
 fn read_short_view(root: &Path) -> Result<Workbook, Error> {
-    short::view(any_release::read_workbook(root)?)
+    short::view_with(any_release::read_workbook(root)?, any_release::read_steps)
 }
