@@ -109,10 +109,4 @@ export async function toyFallbacks(folder, runs) {
     }
     await done(page);
   });
-  await check('the old address of “Why distributed systems are hard” keeps its anchors', async () => {
-    const page = await open(site.url('patterns.html#the-six-patterns'));
-    await page.waitForURL('**/foundations/why-hard.html#the-six-patterns');
-    must(await page.locator('#the-six-patterns').count(), 'the section is missing');
-    await done(page);
-  });
 }

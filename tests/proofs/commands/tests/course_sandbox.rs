@@ -46,7 +46,7 @@ fn class_with_readme(name: &str) -> Class {
     class
 }
 
-/// Returns a finished lab that includes `file`, which is absolute or relative to the workbook.
+/// Returns a finished lab that includes `file`, which is absolute or relative to the builder's copy.
 fn including(class: &Class, file: &str) -> String {
     let path = Path::new("../../..").join(file);
     let code = format!("include!(\"../README.md\");\npub const STOLEN: &[u8] = read!({path:?});\n");
@@ -250,15 +250,16 @@ fn a_running_test_finds_no_secret_in_its_own_process_either() {
     }
 }
 
-/// Files that a student's library must not include, relative to the workbook.
+/// Files that a student's library must not include, relative to the builder's copy. That only has
+/// the lab and its graded tests, so the other paths lead to the grader's workbook.
 const NOT_FOR_THE_LIBRARY: [&str; 5] = [
-    "solutions/toy/src/lib.rs",
+    "../../../../../workbook/solutions/toy/src/lib.rs",
     "tests/graded/toy/hidden/tests.rs",
     "tests/graded/toy/bugs/T1.md",
     // In the testing lab, the referee is among the graded tests.
     "tests/graded/toy/s1_sum.rs",
     // The instructor may have solved another lab.
-    "labs/nasty/src/lib.rs",
+    "../../../../../workbook/labs/nasty/src/lib.rs",
 ];
 
 #[test]
@@ -403,7 +404,11 @@ fn as_root_on_gradescope_it_reads_no_secret() {
             "{file}: {result}"
         );
     }
-    for file in &NOT_FOR_THE_LIBRARY[..3] {
+    // A student's own tests are compiled in a copy that has the reference too.
+    for file in ["solutions/toy/src/lib.rs"]
+        .iter()
+        .chain(&NOT_FOR_THE_LIBRARY[..3])
+    {
         let own = format!("const TEXT: &str = include_str!(\"../../../{file}\");\n{own}");
         let result = submit(&class.reference(), &own);
         assert!(

@@ -14,7 +14,7 @@ const LANGUAGES = /^(text|console|rust|toml|json|lua|sql|diff)\b/;
 /** Inline code is a command if it begins like this. */
 const COMMAND = /^([A-Z_]+=\S+ )*(cargo |lab$|lab |bash |sh |mdbook |mkdir |\.\/)/;
 /** Inline code that only names a command which needs more words. Its help is asked for. */
-const NAME_ONLY = /^(lab new|cargo lab (diff|solution|reset|real|site|update|course [a-z]+))$/;
+const NAME_ONLY = /^(lab new|cargo lab (diff|solution|reset|real|site|update|course( [a-z]+)?))$/;
 /** @type {[RegExp, string][]} */
 const PLACEHOLDERS = [
   [/\[?\bLAB\b\]?|<lab>/g, 'lock'],

@@ -98,7 +98,8 @@ runner() {
   replay | "replay --"* | "replay same-invoice" | "explore "*" last") refusal="no failure" ;;
   "replay "*" path-1") refusal="path-1" ;;
   "course merge "*) refusal="missing" ;;
-  "update --undo "*) refusal="no update" ;;
+  "update --undo"*) refusal="no update" ;;
+  "--seeds "*) refusal="unexpected argument" ;;
   "shop --mine "*) refusal="needs the finished lab" ;;
   "real shards --own-raft") refusal="the Raft lab" ;;
   esac
