@@ -4,7 +4,6 @@ use lab_base::error::Error;
 use lab_base::portable::read_text;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{Workbook, standing};
-use std::path::Path;
 
 /// Reads a stage's chapter, followed by the pages that continue it.
 pub fn read_chapter(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<String, Error> {

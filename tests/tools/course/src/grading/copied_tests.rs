@@ -16,7 +16,6 @@ use lab_base::portable::read_text;
 use lab_core::workbook::checksums;
 use lab_source::rust_text;
 use std::collections::BTreeSet;
-use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::Range;
 use std::path::Path;
@@ -253,6 +252,7 @@ fn includes_other_code(source: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::fs;
     use std::path::PathBuf;
 
     fn workbook(path: &str) -> PathBuf {
