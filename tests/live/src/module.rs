@@ -42,7 +42,7 @@ pub fn length() -> usize {
 fn report_panics() {
     sim::internal::steered::install_panic_hook();
     std::panic::set_hook(Box::new(|panic| {
-        let message = sim::internal::panic::message(panic.payload());
+        let message = panic.payload_as_str();
         let problem = engine::panicked(message.unwrap_or_default());
         BUFFER.set(engine::text(&Answer::Error(problem)).into_bytes());
     }));

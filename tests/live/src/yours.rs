@@ -31,7 +31,7 @@ pub fn main(lab: Lab, running: fn() -> u64, watch: fn()) -> io::Result<()> {
 fn record_panics(running: fn() -> u64) {
     sim::internal::steered::install_panic_hook();
     panic::set_hook(Box::new(move |info| {
-        let message = sim::internal::panic::message(info.payload());
+        let message = info.payload_as_str();
         let panic = sim::internal::Panic {
             message: message.unwrap_or("no message").to_owned(),
             location: info

@@ -3,7 +3,7 @@
 #
 # Install: the program from a clone and from a git URL, then `lab new` in an empty folder.
 # Update: a workbook and a handout of each commit in tests/releases.txt take this release. No line of a learner is lost, no file in the old
-# release's list is left, and the points stay. So does a pinned version of Rust, unless a handout brings another.
+# release's list is left, and the points stay. So does a pinned version of Rust, unless it's too old or a handout brings another.
 # A finished lab consists of that commit's reference and of `install/LAB.rs`, the own tests of a
 # learner of the first release that had the lab. The updated labs, and the last release's without an update, are kept for
 # `updated-labs.sh`, which grades them.
@@ -39,6 +39,7 @@ bash tests/proofs/scripts/new-system.sh "$place/from-clone/bin/lab"
 # Every workbook is in this one folder in turn, so that all have the same build folder, and the crates are compiled once.
 workbook=$place/my-workbook new=$place/new
 export CARGO_TARGET_DIR=$target/install
+rm -f "$CARGO_TARGET_DIR/rust-toolchain.toml"
 # A workbook gets no `.github`, and a list of its own.
 delivered() { git -C "$1" ls-tree -r HEAD | grep -vP '\t(\.github/|tests/release\.sha256$)'; }
 for source in from-clone from-repository; do
@@ -95,7 +96,9 @@ update() { # NAME COMMAND…: what the learner has written is there afterwards, 
   said=$("${@:2}" 2>&1) || fail "$1: ${*:2}: $said"
   ! grep "in the backup" <<<"$said" || fail "$1: the update takes files of the old release for the learner's"
   [ -f "$pin" ] || pin=$before/rust-toolchain.toml
-  if [ -f "$pin" ] || [ -f rust-toolchain.toml ]; then
+  if grep -qs '^channel = "1\.95\.' "$pin"; then
+    [ ! -e rust-toolchain.toml ] || fail "$1: the workbook still pins a Rust that can't compile it"
+  elif [ -f "$pin" ] || [ -f rust-toolchain.toml ]; then
     cmp "$pin" rust-toolchain.toml || fail "$1: the workbook doesn't have the Rust of $pin"
   fi
   grep "not updated:" <<<"$said" || true
@@ -144,7 +147,10 @@ write_progress() { # STAGE LAB…
 
 begin "$first"
 sed -i '1s/.*/\/\/! My tests, which I have changed./' labs/lock/tests/mine.rs
-update own-tests "$lab" update
+# A learner's build directory is inside the workbook, where its pin applies.
+cp rust-toolchain.toml "$CARGO_TARGET_DIR"
+update own-tests env -u RUSTUP_TOOLCHAIN -u CARGO "$lab" update
+rm "$CARGO_TARGET_DIR/rust-toolchain.toml"
 echo "ok      own tests: they stay, and all else is as in a new workbook"
 
 begin "$first"

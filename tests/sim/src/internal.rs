@@ -1,7 +1,6 @@
 //! Items that only the workbook's own crates use. Anything here may change or disappear in the next
 //! release, so don't use it in your own code.
 
-pub mod panic;
 pub mod seed_key;
 
 pub use crate::check::Look;
@@ -17,7 +16,6 @@ pub use crate::script::Played;
 pub use crate::shrink::{Shrunk, shrink};
 pub use crate::small::{Map, Set};
 pub use crate::world::steered;
-pub use sim_trace::boundaries::{ceil_char_boundary, floor_char_boundary};
 pub use sim_trace::protocol::Regression;
 
 /// How far a clock may drift.

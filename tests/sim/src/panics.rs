@@ -267,6 +267,8 @@ pub(crate) fn normalize_location(location: String) -> String {
 }
 
 fn payload_message(payload: &(dyn std::any::Any + Send)) -> String {
-    let text = crate::internal::panic::message(payload).unwrap_or("a panic without a message");
+    let formatted = payload.downcast_ref::<String>().map(String::as_str);
+    let literal = payload.downcast_ref::<&str>().copied();
+    let text = formatted.or(literal).unwrap_or("a panic without a message");
     truncate(text.to_string(), MAX_MESSAGE_BYTES)
 }

@@ -10,7 +10,6 @@ use crate::key::{FaultKey, mix, parse_keys, print_keys};
 use crate::scenario::{Scenario, Takeover};
 use crate::trace::{self, Trace};
 use node::Node;
-use sim_trace::boundaries::floor_char_boundary;
 use sim_trace::protocol::{Record, Verdict};
 use std::env;
 use std::fs;
@@ -27,7 +26,7 @@ const DEFAULT_HANDLER_SECONDS: u64 = 10;
 pub(crate) fn truncate(mut text: String, max_bytes: usize) -> String {
     let original_len = text.len();
     if original_len > max_bytes {
-        text.truncate(floor_char_boundary(&text, max_bytes));
+        text.truncate(text.floor_char_boundary(max_bytes));
         text += &format!(" … (truncated from {original_len} bytes)");
     }
     text

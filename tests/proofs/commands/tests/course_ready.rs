@@ -120,7 +120,7 @@ fn the_graders_install_the_recorded_rust_or_say_how_to_record_one() {
             .ends_with(2)
             .has("cargo lab course rust VERSION");
     }
-    copy.lab("course rust 1.96.0").ends_with(0);
+    copy.lab("course rust 1.102.0").ends_with(0);
     for script in &scripts {
         run(&copy, &format!("{mocks}\n{script}"), &[])
             .ends_with(0)

@@ -69,17 +69,17 @@ fn assert_pins(copy: &Copy, version: &str) {
 #[test]
 fn the_first_handout_records_the_running_rust_for_all_later_ones() {
     let copy = instructor("rust_first");
-    let (first, said) = hand_out(&copy, "1.96.0", "rust_first_1");
-    said.has("Your course now uses Rust 1.96.0")
+    let (first, said) = hand_out(&copy, "1.102.0", "rust_first_1");
+    said.has("Your course now uses Rust 1.102.0")
         .has("rustup toolchain install")
         .has("cargo lab course rust VERSION");
-    assert_pins(&copy, "1.96.0");
+    assert_pins(&copy, "1.102.0");
     for component in ["rustfmt", "rust-analyzer", "rust-src"] {
         assert!(first.read(PIN).contains(component), "{component}");
     }
 
-    let (second, said) = hand_out(&copy, "1.97.0", "rust_first_2");
-    assert_pins(&second, "1.96.0");
+    let (second, said) = hand_out(&copy, "1.103.0", "rust_first_2");
+    assert_pins(&second, "1.102.0");
     assert!(!said.out.contains("Rust"), "{said:?}");
 }
 
@@ -87,31 +87,31 @@ fn the_first_handout_records_the_running_rust_for_all_later_ones() {
 fn only_a_supported_stable_rust_is_recorded() {
     let copy = instructor("rust_unstable");
     let handout = beside(&copy, "rust_unstable_out");
-    for rust in ["1.97.0-nightly", "1.97.0-beta.2"] {
+    for rust in ["1.103.0-nightly", "1.103.0-beta.2"] {
         lab_with(&copy, rust, "course handout ../rust_unstable_out toy")
             .ends_with(2)
             .has("cargo lab course rust VERSION");
     }
-    for word in ["stable", "1.96", "1.96.0-beta"] {
+    for word in ["stable", "1.102", "1.102.0-beta"] {
         copy.lab(&format!("course rust {word}"))
             .ends_with(2)
             .has("isn't the full version");
     }
-    copy.lab("course rust 1.88.0").ends_with(2).has("too old");
+    copy.lab("course rust 1.99.0").ends_with(2).has("too old");
     assert!(!copy.path(PIN).exists() && !handout.root.exists());
 }
 
 #[test]
 fn grading_stops_at_another_compiler() {
     let copy = instructor("rust_other");
-    copy.lab("course rust 1.96.0").ends_with(0);
-    for rust in ["1.95.0", "1.97.0", "1.96.0-nightly"] {
+    copy.lab("course rust 1.102.0").ends_with(0);
+    for rust in ["1.101.0", "1.103.0", "1.102.0-nightly"] {
         lab_with(&copy, rust, GRADE)
             .ends_with(3)
-            .has("rust-toolchain.toml names Rust 1.96.0")
+            .has("rust-toolchain.toml names Rust 1.102.0")
             .has("rustup toolchain install");
     }
-    let mut without_rustup = command_with(&copy, "1.95.0", GRADE);
+    let mut without_rustup = command_with(&copy, "1.101.0", GRADE);
     Said::of(
         without_rustup
             .env_remove("RUSTUP_TOOLCHAIN")
@@ -122,46 +122,46 @@ fn grading_stops_at_another_compiler() {
     .has("doesn't come from rustup");
     assert!(!copy.path("results").exists());
 
-    let (handout, _) = hand_out(&copy, "1.96.0", "rust_other_out");
+    let (handout, _) = hand_out(&copy, "1.102.0", "rust_other_out");
     handout.write("in/ann/src/lib.rs", &handout.read("labs/toy/src/lib.rs"));
     for (workbook, rust, option) in [
-        (&copy, "1.95.0", "--dry-run"),
-        (&copy, "1.96.1", ""),
-        (&handout, "1.95.0", "--in-handout"),
+        (&copy, "1.101.0", "--dry-run"),
+        (&copy, "1.102.1", ""),
+        (&handout, "1.101.0", "--in-handout"),
     ] {
         lab_with(workbook, rust, &format!("{GRADE} {option}"))
             .ends_with(0)
             .has(&format!("note: the compiler here is rustc {rust}"));
     }
-    assert_eq!(lab_with(&copy, "1.96.0", GRADE).ends_with(0).err, "");
+    assert_eq!(lab_with(&copy, "1.102.0", GRADE).ends_with(0).err, "");
 }
 
 #[test]
 fn a_pin_that_was_edited_by_hand_is_understood() {
     let copy = instructor("rust_edited");
-    let from_windows = format!("\u{feff}{}", pin_of("1.96").replace('\n', "\r\n"));
+    let from_windows = format!("\u{feff}{}", pin_of("1.102").replace('\n', "\r\n"));
     copy.write(PIN, &from_windows);
-    assert_eq!(lab_with(&copy, "1.96.1", GRADE).ends_with(0).err, "");
-    lab_with(&copy, "1.97.0", GRADE).ends_with(3);
+    assert_eq!(lab_with(&copy, "1.102.1", GRADE).ends_with(0).err, "");
+    lab_with(&copy, "1.103.0", GRADE).ends_with(3);
 
     copy.write(PIN, &pin_of("stable"));
     let unversioned = "doesn't name a version of Rust";
-    lab_with(&copy, "1.97.0", GRADE)
+    lab_with(&copy, "1.103.0", GRADE)
         .ends_with(0)
         .has(unversioned);
-    hand_out(&copy, "1.97.0", "rust_edited_out")
+    hand_out(&copy, "1.103.0", "rust_edited_out")
         .1
         .has(unversioned);
 
-    for legacy in ["1.95.0\r\n".to_string(), pin_of("1.95.0")] {
+    for legacy in ["1.101.0\r\n".to_string(), pin_of("1.101.0")] {
         copy.write("rust-toolchain", &legacy);
-        lab_with(&copy, "1.97.0", GRADE)
+        lab_with(&copy, "1.103.0", GRADE)
             .ends_with(3)
-            .has("rust-toolchain names Rust 1.95.0");
-        assert_pins(&hand_out(&copy, "1.97.0", "rust_edited_out").0, "1.95.0");
+            .has("rust-toolchain names Rust 1.101.0");
+        assert_pins(&hand_out(&copy, "1.103.0", "rust_edited_out").0, "1.101.0");
     }
-    copy.lab("course rust 1.97.0").ends_with(0);
-    lab_with(&copy, "1.97.0", GRADE).ends_with(0);
+    copy.lab("course rust 1.103.0").ends_with(0);
+    lab_with(&copy, "1.103.0", GRADE).ends_with(0);
 }
 
 #[test]
@@ -178,36 +178,39 @@ fn a_course_keeps_its_rust_through_git_pull() {
     git(&clone, &["reflog", "delete", "HEAD@{1}"]);
 
     let advice = "cargo lab course rust 1.100.0";
-    lab_with(&clone, "1.96.0", GRADE).ends_with(3).has(advice);
+    lab_with(&clone, "1.102.0", GRADE).ends_with(3).has(advice);
     lab_with(&clone, "1.100.0", GRADE).ends_with(0).has(advice);
-    let (handout, said) = hand_out(&clone, "1.96.0", "rust_pull_out");
+    let (handout, said) = hand_out(&clone, "1.102.0", "rust_pull_out");
     said.has("Rust 1.100.0, which this clone used to pin");
     assert_pins(&handout, "1.100.0");
 
     git(&main, &["clone", ".", "../rust_pull_new"]);
-    assert_pins(&hand_out(&new_clone, "1.96.0", "rust_pull_out").0, "1.96.0");
+    assert_pins(
+        &hand_out(&new_clone, "1.102.0", "rust_pull_out").0,
+        "1.102.0",
+    );
 }
 
 #[test]
 fn a_course_without_a_record_keeps_the_rust_of_its_results() {
     let copy = instructor("rust_results");
-    lab_with(&copy, "1.96.0", GRADE)
+    lab_with(&copy, "1.102.0", GRADE)
         .ends_with(0)
         .has("hasn't recorded a version of Rust");
-    lab_with(&copy, "1.97.0", GRADE)
+    lab_with(&copy, "1.103.0", GRADE)
         .ends_with(3)
-        .has("cargo lab course rust 1.96.0");
-    assert_pins(&hand_out(&copy, "1.97.0", "rust_results_out").0, "1.96.0");
+        .has("cargo lab course rust 1.102.0");
+    assert_pins(&hand_out(&copy, "1.103.0", "rust_results_out").0, "1.102.0");
 
-    copy.lab("course rust 1.97.0").ends_with(0);
+    copy.lab("course rust 1.103.0").ends_with(0);
     copy.edit("Cargo.toml", "version = \"0.1.0\"", "version = \"0.2.0\"");
-    lab_with(&copy, "1.97.0", GRADE)
+    lab_with(&copy, "1.103.0", GRADE)
         .ends_with(0)
-        .has("differ in the compiler (rustc 1.96.0");
+        .has("differ in the compiler (rustc 1.102.0");
 }
 
 #[test]
-fn an_update_keeps_the_pin_that_an_earlier_release_brought() {
+fn an_update_keeps_an_earlier_releases_pin_unless_it_is_too_old() {
     let [old, new] = ["rust_kept", "rust_kept_new"].map(Copy::of_the_workbook);
     let list = "tests/release.sha256";
     old.write(PIN, &pin_of("1.100.0"));
@@ -215,7 +218,7 @@ fn an_update_keeps_the_pin_that_an_earlier_release_brought() {
     let hash = lab_source::file_list::hash(old.read(PIN).as_bytes());
     old.write(list, &format!("{}{hash}  {PIN}\n", old.read(list)));
     // The pin of a full workbook is its owner's, and isn't passed on.
-    new.lab("course rust 1.96.0").ends_with(0);
+    new.lab("course rust 1.102.0").ends_with(0);
     new.lab("new made").ends_with(0);
     assert!(!new.path("made").join(PIN).exists());
 
@@ -229,34 +232,49 @@ fn an_update_keeps_the_pin_that_an_earlier_release_brought() {
     old.lab("update --undo").ends_with(0);
     assert_pins(&old, "1.100.0");
 
-    old.write(PIN, &pin_of("1.88.0"));
-    new.lab(update).ends_with(0).has("this release needs 1.89");
-    assert_pins(&old, "1.88.0");
+    old.write(PIN, &pin_of("1.95.0"));
+    new.lab(update).ends_with(0).has("this release needs 1.100");
+    assert!(!old.path(PIN).exists());
+    old.lab("update --undo").ends_with(0);
+    assert_pins(&old, "1.95.0");
+}
+
+#[test]
+fn a_course_moves_on_from_a_rust_that_is_too_old() {
+    let copy = instructor("rust_outgrown");
+    copy.write(PIN, &pin_of("1.95.0"));
+    copy.commit("Release");
+    lab_with(&copy, "1.95.0", GRADE).ends_with(0);
+    fs::remove_file(copy.path(PIN)).unwrap();
+    copy.commit("Remove the pin");
+
+    let (handout, _) = hand_out(&copy, "1.100.1", "rust_outgrown_out");
+    assert_pins(&handout, "1.100.1");
 }
 
 #[test]
 fn a_handout_brings_its_pin_to_a_student() {
     let copy = instructor("rust_student_course");
-    let (student, _) = hand_out(&copy, "1.95.0", "rust_student");
-    copy.lab("course rust 1.96.0").ends_with(0);
-    let (next, _) = hand_out(&copy, "1.95.0", "rust_student_next");
+    let (student, _) = hand_out(&copy, "1.101.0", "rust_student");
+    copy.lab("course rust 1.102.0").ends_with(0);
+    let (next, _) = hand_out(&copy, "1.101.0", "rust_student_next");
 
     let update = "update ../rust_student";
     next.lab(update)
         .ends_with(0)
-        .has("rust-toolchain.toml: your course uses Rust 1.96.0\n");
-    assert_pins(&student, "1.96.0");
+        .has("rust-toolchain.toml: your course uses Rust 1.102.0\n");
+    assert_pins(&student, "1.102.0");
     student.lab("update --undo").ends_with(0);
-    assert_pins(&student, "1.95.0");
+    assert_pins(&student, "1.101.0");
 
     student.write(PIN, &pin_of("stable"));
     next.lab(update)
         .ends_with(0)
-        .has("your course uses Rust 1.96.0; you had changed it");
-    assert_pins(&student, "1.96.0");
+        .has("your course uses Rust 1.102.0; you had changed it");
+    assert_pins(&student, "1.102.0");
 
-    student.write(PIN, &pin_of("1.97.0"));
+    student.write(PIN, &pin_of("1.103.0"));
     next.lab(update)
         .ends_with(0)
-        .has("1.96.0, which is older than your 1.97.0");
+        .has("1.102.0, which is older than your 1.103.0");
 }

@@ -116,19 +116,6 @@ fn a_crate_that_is_missing_offline_names_cargo_fetch() {
         .has("go online and run `cargo fetch`");
 }
 
-/// A solved lab in a clone that had a pin for a future Rust, until a pull removed it.
-fn with_lost_pin(name: &str) -> Copy {
-    let copy = Copy::solved(name);
-    copy.write(".gitignore", "/target/\n/.lab/\n");
-    copy.write("rust-toolchain.toml", "toolchain.channel = \"1.999.0\"\n");
-    copy.commit("the earlier release");
-    fs::remove_file(copy.path("rust-toolchain.toml")).unwrap();
-    copy.commit("this release");
-    copy
-}
-
-const LOST_PIN: &str = "used to pin Rust 1.999";
-
 #[test]
 fn code_that_needs_an_unstable_feature_gets_advice() {
     let unstable = "{ std::intrinsics::likely(true); left + right }";
@@ -137,14 +124,7 @@ fn code_that_needs_an_unstable_feature_gets_advice() {
     fresh
         .lab("test toy 1")
         .ends_with(1)
-        .has("doesn't have this feature");
-
-    let pulled = with_lost_pin("unstable_after_pull");
-    pulled.edit("labs/toy/src/lib.rs", "left + right", unstable);
-    pulled
-        .lab("test toy 1")
-        .ends_with(1)
-        .has(LOST_PIN)
+        .has("doesn't have this feature")
         .has("`rustup update`");
 
     fresh.write("rust-toolchain.toml", "toolchain.channel = \"1.999.0\"\n");
@@ -152,15 +132,17 @@ fn code_that_needs_an_unstable_feature_gets_advice() {
 }
 
 #[test]
-fn an_unknown_method_only_suggests_the_lost_pin_in_finished_code() {
-    let copy = with_lost_pin("unknown_after_pull");
+fn an_unknown_method_only_suggests_the_pinned_rust_in_finished_code() {
+    const ADVICE: &str = "asks for Rust 1.999.0";
+    let copy = Copy::solved("unknown_method");
+    copy.write("rust-toolchain.toml", "toolchain.channel = \"1.999.0\"\n");
     let (old, new) = ("left + right", "left.added_later(right)");
     copy.edit("labs/toy/src/lib.rs", old, new);
     let unfinished = copy.lab("test toy 1");
-    assert!(!unfinished.ends_with(1).out.contains(LOST_PIN));
+    assert!(!unfinished.ends_with(1).out.contains(ADVICE));
 
     copy.edit("labs/toy/src/lib.rs", new, old);
     copy.lab("test toy 1").ends_with(0);
     copy.edit("labs/toy/src/lib.rs", old, new);
-    copy.lab("test toy 1").ends_with(1).has(LOST_PIN);
+    copy.lab("test toy 1").ends_with(1).has(ADVICE);
 }

@@ -227,7 +227,6 @@ toy-yours = []
         "members = [",
         r#"members = ["tests/exercises/bench", "#,
     );
-    // Cargo has had the second setting since Rust 1.97.
     let config = r#"build = { rustflags = ["-Dwarnings"], warnings = "deny" }"#;
     copy.write(".cargo/config.toml", config);
     copy.lab("bench toy")

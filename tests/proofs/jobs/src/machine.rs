@@ -18,7 +18,7 @@ pub struct Machine {
     pub root: PathBuf,
     /// Cargo's target folder.
     pub target: PathBuf,
-    /// The toolchain that the caller asked for, as in `cargo +1.89.0 jobs`, unless it's the
+    /// The toolchain that the caller asked for, as in `cargo +1.100.0 jobs`, unless it's the
     /// compiler that rustup would use anyway.
     pub chosen_toolchain: Option<String>,
     search_path: OsString,

@@ -6,7 +6,6 @@
 
 use super::format::{Change, Detail, Splice};
 use super::parts::{Parts, entry, parts};
-use sim_trace::boundaries::{ceil_char_boundary, floor_char_boundary};
 use std::collections::BTreeMap;
 
 /// A nested value up to this long is shown as a whole, rather than compared part by part.
@@ -63,9 +62,9 @@ fn splice(offset: usize, old: &str, new: &str, splices: &mut Vec<Splice>) {
 
     // Otherwise, replace everything between the common prefix and the common suffix.
     let starts = old.bytes().zip(new.bytes());
-    let head = floor_char_boundary(old, starts.take_while(|(a, b)| a == b).count());
+    let head = old.floor_char_boundary(starts.take_while(|(a, b)| a == b).count());
     let ends = old[head..].bytes().rev().zip(new[head..].bytes().rev());
-    let end = ceil_char_boundary(old, old.len() - ends.take_while(|(a, b)| a == b).count());
+    let end = old.ceil_char_boundary(old.len() - ends.take_while(|(a, b)| a == b).count());
     let inserted = &new[head..new.len() - (old.len() - end)];
     splices.push(Splice(offset + head, end - head, inserted.to_string()));
 }
@@ -121,8 +120,8 @@ pub(crate) fn change(path: &str, was: Option<&str>, now: Option<&str>) -> Change
         if text.len() <= MAX_VALUE_BYTES {
             return text.to_string();
         }
-        let head_end = floor_char_boundary(text, MAX_VALUE_BYTES / 2);
-        let tail_start = ceil_char_boundary(text, text.len() - MAX_VALUE_BYTES / 2);
+        let head_end = text.floor_char_boundary(MAX_VALUE_BYTES / 2);
+        let tail_start = text.ceil_char_boundary(text.len() - MAX_VALUE_BYTES / 2);
         format!("{} … {}", &text[..head_end], &text[tail_start..])
     };
     Change {

@@ -5,7 +5,6 @@
 //!
 //! This is a crate of its own so that the tools can compile while the simulator does.
 
-pub mod boundaries;
 pub mod duration;
 mod event;
 pub mod facts;

@@ -33,8 +33,7 @@ pub fn command() -> Command {
         }
     }
 
-    // Each of these turns incremental builds off, whatever the profile says. The first two only do
-    // that since Rust 1.99.
+    // Each of these turns incremental builds off, whatever the profile says.
     for name in ["CI", "TF_BUILD", "CARGO_INCREMENTAL"] {
         command.env_remove(name);
     }
@@ -49,7 +48,7 @@ pub fn command() -> Command {
     command
 }
 
-/// Returns the minor version of the installed Rust, such as 95 for 1.95.0.
+/// Returns the minor version of the installed Rust, such as 100 for 1.100.1.
 pub fn minor_version() -> Option<u32> {
     let output = command().arg("--version").output().ok()?;
     let text = String::from_utf8_lossy(&output.stdout);

@@ -52,7 +52,7 @@ pub enum Command {
     /// their next handout. If you don't choose a version, your first handout records one.
     #[command(verbatim_doc_comment)]
     Rust {
-        /// Such as 1.95.0
+        /// Such as 1.100.1
         version: String,
     },
 }

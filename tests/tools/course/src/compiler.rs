@@ -175,9 +175,11 @@ profile = "minimal"
     )
 }
 
-/// Looks in git's reflog and in stored results for the version that the course used before.
+/// Looks in git's reflog and in stored results for the version that the course used before. One
+/// that can't compile this release doesn't count.
 fn earlier_version(root: &Path, earlier: Option<&Course>) -> Option<Choice> {
-    if let Some(version) = pin::version_in_reflog(root) {
+    let is_supported = |version: &Version| !pin::is_too_old(version);
+    if let Some(version) = pin::version_in_reflog(root).filter(is_supported) {
         return Some(Choice {
             version,
             reason: "this clone used to pin".into(),
@@ -191,6 +193,7 @@ fn earlier_version(root: &Path, earlier: Option<&Course>) -> Option<Choice> {
         .chain(earlier)
         .filter(|course| !course.students.is_empty())
         .filter_map(|course| stable_version(course.conditions.compiler()?))
+        .filter(is_supported)
         .max()?;
     Some(Choice {
         version,

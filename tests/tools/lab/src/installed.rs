@@ -7,6 +7,7 @@ use lab_base::error::Error;
 use lab_base::programs::{Invocation, Program, RELEASE_VAR};
 use lab_base::{build_folder, notes, root};
 use lab_new::embedded::Release;
+use std::env;
 use std::path::Path;
 use std::process::Command;
 
@@ -39,7 +40,10 @@ fn build_updater(invocation: &Invocation, release: Release) -> Result<Command, E
 
     let unpacked = build_folder::for_workbook(&root).join("release");
     release.unpack(&unpacked)?;
-    let build = Build::new(Program::Update, &unpacked, &root);
+    let mut build = Build::new(Program::Update, &unpacked, &root);
+    // The old workbook may pin a Rust that's too old for this release, so start outside of it.
+    build.current_dir = env::current_exe().map_err(Error::file("find", Path::new("lab")))?;
+    build.current_dir.pop();
     let mut command = command_for(&build, invocation, &root)?;
     command.env(RELEASE_VAR, unpacked);
     Ok(command)

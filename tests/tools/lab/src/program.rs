@@ -36,6 +36,8 @@ pub struct Build {
     root: PathBuf,
     /// The build directory.
     dir: PathBuf,
+    /// Where cargo starts. Rustup looks for a pinned version of Rust from there upward.
+    pub current_dir: PathBuf,
 }
 
 impl Build {
@@ -44,6 +46,7 @@ impl Build {
             program,
             workspace: workspace.to_path_buf(),
             root: root.to_path_buf(),
+            current_dir: workspace.to_path_buf(),
             dir: match program {
                 // A page of the book can start this build at any time, so keep it out of the tests'
                 // way.
@@ -140,7 +143,7 @@ impl Build {
         }
         cargo::build_in(&mut command, &self.dir);
         cargo::with_progress(&mut command);
-        command.current_dir(&self.workspace);
+        command.current_dir(&self.current_dir);
         command
     }
 

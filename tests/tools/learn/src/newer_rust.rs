@@ -1,11 +1,8 @@
 //! A hint for code that needs a newer Rust than the learner has.
-//!
-//! Releases up to 0.6 pinned their Rust. `git pull` deletes the pin, and then code that used to
-//! compile may not.
 
 use lab_core::workbook::checksums::version::Version;
 use lab_core::workbook::manifest::Lab;
-use lab_core::workbook::pin::{self, Pin};
+use lab_core::workbook::pin::Pin;
 use lab_core::workbook::{Workbook, standing};
 
 /// The error for a feature that this compiler knows, but that isn't stable yet.
@@ -20,8 +17,6 @@ const UNKNOWN_NAMES: [&str; 6] = [
     "error[E0433]",
     "error[E0599]",
 ];
-
-const UPDATE_ADVICE: &str = "update your Rust, for example with `rustup update`";
 
 /// Returns a hint if updating Rust may fix the errors in the compiler's `output`.
 pub fn hint(workbook: &Workbook, lab: &Lab, output: &str) -> Option<String> {
@@ -43,17 +38,12 @@ pub fn hint(workbook: &Workbook, lab: &Lab, output: &str) -> Option<String> {
         ));
     }
 
-    match pin::version_in_reflog(&workbook.root).filter(is_newer) {
-        Some(former) => Some(format!(
-            "this workbook used to pin Rust {former}, but now it uses your Rust {installed}. If \
-             this code compiled before, {UPDATE_ADVICE}"
-        )),
-        None => is_unstable.then(|| {
-            format!(
-                "Rust {installed} doesn't have this feature. If a later one does, {UPDATE_ADVICE}"
-            )
-        }),
-    }
+    is_unstable.then(|| {
+        format!(
+            "Rust {installed} doesn't have this feature. If a later one does, update your Rust, \
+             for example with `rustup update`"
+        )
+    })
 }
 
 fn has_finished_stage(workbook: &Workbook, lab: &Lab) -> bool {

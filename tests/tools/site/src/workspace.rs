@@ -17,7 +17,6 @@ use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::tables::{make_paths_absolute, read_table, table};
 use lab_source::skeleton::Sources;
 use std::path::Path;
-use std::sync::LazyLock;
 use toml::{Table, Value, toml};
 
 /// Returns the name of the program's package and binary.
@@ -66,12 +65,6 @@ pub fn empty(workbook: &Workbook) -> Result<Workspace, Error> {
 
 /// Returns a `[lints]` table that keeps cargo from warning about a manifest's unused dependencies.
 fn allow_unused_entries() -> Table {
-    // Before 1.100, cargo doesn't have these lints, and warns about their table instead.
-    static HAS_LINTS: LazyLock<bool> =
-        LazyLock::new(|| lab_base::cargo::minor_version().is_some_and(|minor| minor >= 100));
-    if !*HAS_LINTS {
-        return Table::new();
-    }
     toml! {
         [cargo]
         unused_dependencies = "allow"

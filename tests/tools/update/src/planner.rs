@@ -29,8 +29,7 @@ pub fn plan(root: &Path, release: &mut Release) -> Result<Plan, Error> {
         plan.insert(path.clone(), step);
     }
 
-    // Never remove the file that pins a Rust version. Finished code may use that version's
-    // features, and a class has to stay on one compiler.
+    // The file that pins a Rust version has its own rules.
     let is_dropped =
         |path: &&String| is_ours(path) && !release.files.contains_key(*path) && *path != PIN;
     for path in originals.paths().filter(is_dropped) {
@@ -38,7 +37,7 @@ pub fn plan(root: &Path, release: &mut Release) -> Result<Plan, Error> {
             plan.insert(path.clone(), originals.plan_removal(path, &old));
         }
     }
-    explain_pin(root, release, &mut plan)?;
+    plan_pin(root, release, &mut plan)?;
 
     if let Some(step) = own_labs.plan_contents(root, release)? {
         plan.insert(contents::FILE.to_string(), step);
@@ -49,8 +48,9 @@ pub fn plan(root: &Path, release: &mut Release) -> Result<Plan, Error> {
     Ok(plan)
 }
 
-/// Adds a note if the workbook keeps its own pinned Rust version, or if a handout changes it.
-fn explain_pin(root: &Path, release: &Release, plan: &mut Plan) -> Result<(), Error> {
+/// Keeps the workbook's own pinned Rust version, because a class has to stay on one compiler, unless
+/// that can't compile the release. Adds a note about that, or about a handout's new version.
+fn plan_pin(root: &Path, release: &Release, plan: &mut Plan) -> Result<(), Error> {
     let old = Pin::read(root)?;
     let new = release
         .files
@@ -60,14 +60,14 @@ fn explain_pin(root: &Path, release: &Release, plan: &mut Plan) -> Result<(), Er
     match (old, new) {
         (None, None) => {}
         (Some(old), None) => {
-            let note = match old.version() {
-                Some(version) if pin::is_too_old(&version) => format!(
-                    "it pins Rust {version}, but this release needs {MINIMUM_RUST} or later. \
-                     Change its version, or delete it"
-                ),
-                _ => "your code or your class may depend on the Rust that it pins".into(),
+            let step = match old.version() {
+                Some(version) if pin::is_too_old(&version) => Step::remove().with_note(format!(
+                    "it pinned Rust {version}, but this release needs {MINIMUM_RUST} or later"
+                )),
+                _ => Step::keep()
+                    .with_note("your code or your class may depend on the Rust that it pins"),
             };
-            plan.insert(old.file.into(), Step::keep().with_note(note));
+            plan.insert(old.file.into(), step);
         }
         (old, Some(new)) => {
             if let Some(change) = describe_pin_change(old.as_ref(), &new)

@@ -358,9 +358,7 @@ fn truncate_output(output: &str, max_len: usize) -> String {
     if output.len() <= max_len {
         return output.into();
     }
-    let end = (0..=max_len)
-        .rfind(|&end| output.is_char_boundary(end))
-        .unwrap_or(0);
+    let end = output.floor_char_boundary(max_len);
     let kept = &output[..end];
     let total = output.len();
     format!("{kept} ... (captured {end} of {total} bytes)")

@@ -105,8 +105,7 @@ fn log(lua: &Lua, args: MultiValue) -> mlua::Result<()> {
         for word in words {
             line.extend([" ", &word]);
             if line.len() > MAX_LOG_LINE_BYTES {
-                let end = (0..=MAX_LOG_LINE_BYTES).rfind(|&end| line.is_char_boundary(end));
-                line.truncate(end.unwrap_or(0));
+                line.truncate(line.floor_char_boundary(MAX_LOG_LINE_BYTES));
                 break;
             }
         }

@@ -64,8 +64,7 @@ fn watch_panics() {
     HOOK.call_once(|| {
         let before = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
-            let message =
-                sim::internal::panic::message(info.payload()).unwrap_or("a panic without a text");
+            let message = info.payload_as_str().unwrap_or("a panic without a text");
             PANIC.set(Some(message.to_string()));
             before(info);
         }));

@@ -166,16 +166,11 @@ pub fn copy(from: &Path, to: &Path) {
 /// The names of the files that the compiler wrote in a profile's directory, such as `target/debug`.
 pub fn compiled_files(profile: &Path) -> Vec<String> {
     let paths = |folder: PathBuf| fs::read_dir(folder).unwrap().map(|it| it.unwrap().path());
-    // Older cargos put them all in `deps`. Newer ones use `build/PACKAGE/HASH/out`.
-    let outputs: Vec<PathBuf> = if profile.join("deps").is_dir() {
-        vec![profile.join("deps")]
-    } else {
-        let units = paths(profile.join("build")).flat_map(paths);
-        units
-            .map(|unit| unit.join("out"))
-            .filter(|out| out.is_dir())
-            .collect()
-    };
+    // Cargo puts them in `build/PACKAGE/HASH/out`.
+    let units = paths(profile.join("build")).flat_map(paths);
+    let outputs = units
+        .map(|unit| unit.join("out"))
+        .filter(|out| out.is_dir());
     let name = |file: PathBuf| file.file_name().unwrap().to_str().unwrap().to_string();
-    outputs.into_iter().flat_map(paths).map(name).collect()
+    outputs.flat_map(paths).map(name).collect()
 }

@@ -10,7 +10,6 @@ use crate::trace::links::listed;
 use crate::trace::{Event, FaultImpact, Kind, Lane, clock_text};
 use crate::world::crashes::TIMER_LAG;
 use crate::world::lines::Lines;
-use sim_trace::boundaries::floor_char_boundary;
 
 /// A longer message is truncated, and a longer list of links is avoided if possible.
 const MAX_LABEL_BYTES: usize = 70;

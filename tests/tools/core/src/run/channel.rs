@@ -36,12 +36,8 @@ const MAX_MESSAGE_LINES: usize = 100;
 /// and truncating it if it's long.
 pub fn sanitize_message(message: &str) -> String {
     let last_newline = message.match_indices('\n').nth(MAX_MESSAGE_LINES - 1);
-    let mut end = last_newline
-        .map_or(message.len(), |(offset, _)| offset)
-        .min(MAX_MESSAGE_BYTES);
-    while !message.is_char_boundary(end) {
-        end -= 1;
-    }
+    let end = last_newline.map_or(message.len(), |(offset, _)| offset);
+    let end = message.floor_char_boundary(end.min(MAX_MESSAGE_BYTES));
 
     let text = style::visible(&message[..end]);
     if end == message.len() {

@@ -185,9 +185,7 @@ impl CleanCopy {
                 }
             }
 
-            // Older versions of cargo compile into `deps`, and newer ones into
-            // `build/PACKAGE/HASH/out`.
-            for file in checksums::files_below(&[output.join("deps"), output.join("build")])? {
+            for file in checksums::files_below(&[output.join("build")])? {
                 let name = file.file_name().unwrap_or_default().to_string_lossy();
                 if name.starts_with(&library_prefix) || is_executable(&file) {
                     remove(&file)?;

@@ -26,15 +26,8 @@ pub fn read(path: &Path) -> Result<String, Error> {
         return Ok(text);
     }
 
-    let mut head_end = MAX_LOG_BYTES / 2;
-    while !text.is_char_boundary(head_end) {
-        head_end -= 1;
-    }
-    let mut tail_start = text.len() - MAX_LOG_BYTES / 2;
-    while !text.is_char_boundary(tail_start) {
-        tail_start += 1;
-    }
-
+    let head_end = text.floor_char_boundary(MAX_LOG_BYTES / 2);
+    let tail_start = text.ceil_char_boundary(text.len() - MAX_LOG_BYTES / 2);
     let omitted = tail_start - head_end;
     Ok(format!(
         "{}\n… ({omitted} bytes left out) …\n{}",

@@ -5,7 +5,6 @@
 
 use crate::change::ChangeExt;
 use crate::format::Change;
-use sim_trace::boundaries::{ceil_char_boundary, floor_char_boundary};
 use sim_trace::parts::{entry, parts};
 
 /// At this width or less, we cut out the middle of a value instead of shortening its parts.
@@ -58,7 +57,7 @@ fn elide_middle(text: &str, width: usize) -> String {
         return text.to_string();
     }
     let start = &text[..floor_char_boundary(text, width * 2 / 3)];
-    let end = &text[ceil_char_boundary(text, text.len() - width / 3)..];
+    let end = &text[text.ceil_char_boundary(text.len() - width / 3)..];
     format!("{start} … {end}")
 }
 

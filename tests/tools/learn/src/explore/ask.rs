@@ -139,9 +139,6 @@ fn run_scene(
 
 /// Returns at most the last [`MAX_OUTPUT_BYTES`] of `text`.
 fn tail(text: &str) -> &str {
-    let mut start = text.len().saturating_sub(MAX_OUTPUT_BYTES);
-    while !text.is_char_boundary(start) {
-        start += 1;
-    }
-    &text[start..]
+    let start = text.len().saturating_sub(MAX_OUTPUT_BYTES);
+    &text[text.ceil_char_boundary(start)..]
 }

@@ -2,7 +2,6 @@
 //! path: `claims.0.sold`.
 
 use serde_json::Value;
-use sim::internal::{ceil_char_boundary, floor_char_boundary};
 
 /// One place in which two values differ.
 pub(super) struct Difference {
@@ -81,8 +80,8 @@ fn without_common_ends(a: &str, b: &str) -> (String, String) {
     let rests = a.bytes().skip(start).rev().zip(b.bytes().skip(start).rev());
     let end = rests.take_while(|(a, b)| a == b).count();
     let part = |text: &str| {
-        let from = floor_char_boundary(text, start.saturating_sub(CONTEXT));
-        let to = ceil_char_boundary(text, text.len() - end.saturating_sub(CONTEXT));
+        let from = text.floor_char_boundary(start.saturating_sub(CONTEXT));
+        let to = text.ceil_char_boundary(text.len() - end.saturating_sub(CONTEXT));
         let mark = |is_cut: bool| if is_cut { "…" } else { "" };
         format!("{}{}{}", mark(from > 0), &text[from..to], mark(to < text.len()))
     };

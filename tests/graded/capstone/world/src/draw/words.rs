@@ -6,7 +6,6 @@ use crate::call::{Call, Reply};
 use crate::message::{Op, Ret};
 use services::Mode;
 use services::shop::{Answer, Request, Seat};
-use sim::internal::floor_char_boundary;
 
 /// The maximum length of a value in a label, in bytes.
 const WIDTH: usize = 56;
@@ -186,8 +185,8 @@ impl<'o> Words<'o> {
 
 /// At most `width` bytes of `text[from..]`, with an ellipsis where something is left out.
 fn excerpt(text: &str, from: usize, width: usize) -> String {
-    let from = floor_char_boundary(text, from);
-    let to = floor_char_boundary(text, from + width);
+    let from = text.floor_char_boundary(from);
+    let to = text.floor_char_boundary(from + width);
     let mark = |is_cut: bool| if is_cut { "…" } else { "" };
     let part = text[from..to].replace(char::is_control, " ");
     format!("{}{part}{}", mark(from > 0), mark(to < text.len()))
