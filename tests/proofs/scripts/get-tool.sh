@@ -29,14 +29,14 @@ from_conda_forge() { # PACKAGE PROGRAM…
 node_from_npm() {
   local package
   package=node-linux-$(node --print process.arch)
-  npm install --prefix "$prefix" --ignore-scripts --no-audit --no-fund --loglevel=error "$package@22.24.0" npm@10.9.11
+  npm install --prefix "$prefix" --ignore-scripts --no-audit --no-fund --loglevel=error "$package@26.15.1" npm@11.21.3
   link "$prefix/node_modules/.bin" node npm
 }
 
 case $1 in
   actionlint) from_conda_forge actionlint actionlint ;;
   # The package `go` would expect conda's own C compiler.
-  go) from_conda_forge 'go-nocgo>=1.26' go ;;
-  node) if [ -n "$conda" ]; then from_conda_forge nodejs=22 node npm; else node_from_npm; fi ;;
+  go) from_conda_forge 'go-nocgo>=1.27' go ;;
+  node) if [ -n "$conda" ]; then from_conda_forge nodejs=26 node npm; else node_from_npm; fi ;;
   *) echo "usage: get-tool.sh actionlint|go|node" >&2; exit 2 ;;
 esac
