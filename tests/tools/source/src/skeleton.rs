@@ -12,10 +12,10 @@ use crate::rust_text::{code_only, next_body};
 use lab_base::error::Error;
 use lab_base::portable::read_text;
 use std::collections::BTreeMap;
-use std::fs::{self, FileType};
+use std::fs;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use walkdir::{DirEntry, WalkDir};
+use walkdir::{DirEntry, FileType, WalkDir};
 
 /// The text of each file by its path in the package, such as `src/lib.rs`.
 pub type Sources = BTreeMap<PathBuf, String>;

@@ -288,10 +288,7 @@ impl Lines {
         let text = match label.len() {
             0 => crate::trace::UNLABELLED_MESSAGE.to_string(),
             1..=MAX_LABEL_BYTES => label,
-            _ => format!(
-                "{}…",
-                &label[..floor_char_boundary(&label, MAX_LABEL_BYTES)]
-            ),
+            _ => format!("{}…", &label[..label.floor_char_boundary(MAX_LABEL_BYTES)]),
         };
         let sender = self.name(sent.n);
         let receiver = self.name(sent.to.unwrap_or_default());

@@ -9,9 +9,10 @@ use lab_base::error::Error;
 use lab_source::modules;
 use lab_source::skeleton::{Sources, visible_entries};
 use std::collections::BTreeMap;
-use std::fs::{self, FileType};
+use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use walkdir::FileType;
 
 /// File contents by path, relative to the package.
 pub type Files = BTreeMap<PathBuf, Vec<u8>>;

@@ -56,7 +56,7 @@ fn elide_middle(text: &str, width: usize) -> String {
     if text.len() <= width {
         return text.to_string();
     }
-    let start = &text[..floor_char_boundary(text, width * 2 / 3)];
+    let start = &text[..text.floor_char_boundary(width * 2 / 3)];
     let end = &text[text.ceil_char_boundary(text.len() - width / 3)..];
     format!("{start} … {end}")
 }
