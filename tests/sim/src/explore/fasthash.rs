@@ -82,7 +82,7 @@ impl Hasher for FastHasher {
     }
 }
 
-/// Makes a `HashMap` or a `HashSet` use [`FastHasher`].
+/// Makes a `HashMap` or a `HashSet` use our fast hasher.
 pub type Fast = BuildHasherDefault<FastHasher>;
 
 /// Hashes `value` to 64 bits.

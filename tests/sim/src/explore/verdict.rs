@@ -96,7 +96,7 @@ impl fmt::Display for Counterexample {
     }
 }
 
-/// The error for a [prefix](Scope::after) that can't be followed.
+/// The error for a [prefix](super::Scope::after) that can't be followed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BadPrefix {
     /// The first step that can't be taken.
