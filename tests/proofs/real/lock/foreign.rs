@@ -60,7 +60,7 @@ pub fn redlock_js() -> Checked {
 
 fn go(library: &str) -> Checked {
     let place = workplace("go")?;
-    let get = "install Go 1.26, and let it reach a module proxy";
+    let get = "install Go 1.27, and let it reach a module proxy";
     let mut build = Command::new("go");
     build
         .args(["build", "-o", "check", "."])

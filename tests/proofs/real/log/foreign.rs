@@ -35,7 +35,7 @@ fn python(library: &str) -> Checked {
 
 fn go(library: &str) -> Checked {
     let place = workplace("kafka-go")?;
-    let get = "install Go 1.26, and let it reach a module proxy";
+    let get = "install Go 1.27, and let it reach a module proxy";
     let mut build = Command::new("go");
     build
         .args(["build", "-o", "check", "."])

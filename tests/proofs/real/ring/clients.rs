@@ -38,7 +38,7 @@ pub fn python_consul() -> Checked {
 
 /// py-consul, its successor.
 pub fn py_consul() -> Checked {
-    python("py-consul", "1.8.0")
+    python("py-consul", "1.9.0")
 }
 
 /// `consul` as a client of one registry.

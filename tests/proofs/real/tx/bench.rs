@@ -151,7 +151,7 @@ fn ours(places: &[Place; 2]) -> Result<Manager, Outcome> {
 
 fn narayana(places: &[Place; 2]) -> Result<Manager, Outcome> {
     let sources = workplace("postgres-narayana")?;
-    let get = "install a JDK (17 or newer) and Maven, and let Maven reach a registry";
+    let get = "install a JDK (25 or newer) and Maven, and let Maven reach a registry";
     if !sources.join("lib").exists() {
         let mut packages = Command::new("mvn");
         packages.args([

@@ -161,7 +161,7 @@ pub fn psycopg() -> Checked {
 
 fn go(library: &str) -> Checked {
     let place = workplace("postgres-go")?;
-    let get = "install Go 1.26, and let it reach a module proxy";
+    let get = "install Go 1.27, and let it reach a module proxy";
     let mut build = Command::new("go");
     install(
         build
@@ -188,7 +188,7 @@ pub fn pq() -> Checked {
 /// PostgreSQL's driver for Java.
 pub fn jdbc() -> Checked {
     let place = workplace("postgres-java")?;
-    let get = "install a JDK (17 or newer) and Maven, and let Maven reach a registry";
+    let get = "install a JDK (25 or newer) and Maven, and let Maven reach a registry";
     if !place.join("lib").exists() {
         let mut packages = Command::new("mvn");
         packages.args([

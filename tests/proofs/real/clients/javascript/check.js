@@ -25,5 +25,5 @@ const waits = new Redlock([redis], { retryCount: 50, retryDelay: 10 });
 setTimeout(() => newer.release(), 50);
 const late = await waits.acquire(["js-a"], 5000);
 await late.release();
-console.log("redlock 5.0.0-beta.2, ioredis 5.8.2");
+console.log("redlock 5.0.0-beta.2, ioredis 6.2.0");
 redis.disconnect();

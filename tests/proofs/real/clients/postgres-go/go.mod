@@ -1,9 +1,9 @@
 module postgres-go
 
-go 1.26
+go 1.27.0
 
 require (
-	github.com/jackc/pgx/v5 v5.13.0
+	github.com/jackc/pgx/v5 v5.14.1
 	github.com/lib/pq v1.12.3
 )
 
