@@ -106,6 +106,11 @@ impl Access {
             match (arguments[i - 1].to_str(), value.split_once('=')) {
                 (Some("--out-dir"), _) => write.push(path::absolute(value)?),
                 (Some("-L"), Some(("dependency", dir))) => read.push(path::absolute(dir)?),
+                // Cargo only lists the indirect dependencies with `-L`. The compiler also reads
+                // the metadata next to a library.
+                (Some("--extern"), Some((_, library))) => {
+                    read.extend(path::absolute(library)?.parent().map(Path::to_path_buf));
+                }
                 (Some("-C"), Some(("incremental", dir))) => {
                     let cache = path::absolute(dir)?.join(role.cache_name());
                     fs::create_dir_all(&cache)?;
