@@ -57,8 +57,10 @@ pub struct Sandbox {
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Method {
-    /// The path of `bwrap`.
-    Bubblewrap(PathBuf),
+    Bubblewrap {
+        bwrap: PathBuf,
+        linker_dirs: Vec<PathBuf>,
+    },
     /// The directory below which we may change permissions.
     Users(PathBuf),
 }
@@ -66,14 +68,15 @@ enum Method {
 impl Sandbox {
     /// Finds bubblewrap, and checks that it works. `root` decides which toolchain is used.
     pub fn with_bubblewrap(root: &Path) -> Result<Sandbox, Error> {
-        let program = bubblewrap::find().map_err(|reason| {
+        let bwrap = bubblewrap::find().map_err(|reason| {
             Error::Environment(format!(
                 "students' code has to run in a sandbox, but {reason}. Install bubblewrap \
                  (`apt install bubblewrap`) on Linux. The book's page \"Grade a class\" lists the \
                  alternatives"
             ))
         })?;
-        Sandbox::new(Method::Bubblewrap(program), root)
+        let linker_dirs = bubblewrap::linker_dirs();
+        Sandbox::new(Method::Bubblewrap { bwrap, linker_dirs }, root)
     }
 
     /// Prepares to run students' code as other users, and checks that they can use the toolchain
@@ -134,7 +137,9 @@ impl Sandbox {
     /// Returns a command for `program` that only has this `access`, and no environment variables.
     fn confine(&self, program: &Path, access: &Access) -> io::Result<Command> {
         let mut command = match &self.method {
-            Method::Bubblewrap(bwrap) => bubblewrap::command(bwrap, program, access, &self.sysroot),
+            Method::Bubblewrap { bwrap, linker_dirs } => {
+                bubblewrap::command(bwrap, program, access, &self.sysroot, linker_dirs)
+            }
             Method::Users(top) => users::command(program, access, top)?,
         };
         command.env_clear();
@@ -272,7 +277,10 @@ mod tests {
     #[test]
     fn the_sandbox_blocks_the_network_and_unlisted_variables() {
         let sandbox = Sandbox {
-            method: Method::Bubblewrap("bwrap".into()),
+            method: Method::Bubblewrap {
+                bwrap: "bwrap".into(),
+                linker_dirs: Vec::new(),
+            },
             sysroot: "/rust".into(),
             workbook: "/copy".into(),
         };

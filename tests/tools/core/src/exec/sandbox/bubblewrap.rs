@@ -46,6 +46,38 @@ pub fn find() -> Result<PathBuf, String> {
     Ok(bwrap)
 }
 
+/// Returns the directories of the GCC that links programs, which may be outside of [`SYSTEM_PATHS`],
+/// for example if it came from conda. There are none for another compiler.
+pub fn linker_dirs() -> Vec<PathBuf> {
+    let output = Command::new("cc")
+        .arg("-print-search-dirs")
+        .env("LC_ALL", "C")
+        .output();
+    // Without `cc`, the user has configured another linker, or the first build will say so.
+    output.map_or(Vec::new(), |output| {
+        gcc_dirs(&String::from_utf8_lossy(&output.stdout))
+    })
+}
+
+/// Finds GCC's directories in a line such as `install: /opt/gcc/lib/gcc/TARGET/16.2.0/`. We don't
+/// return the prefix itself, because that could be the instructor's home directory.
+fn gcc_dirs(search_dirs: &str) -> Vec<PathBuf> {
+    let install = search_dirs
+        .lines()
+        .find_map(|line| line.strip_prefix("install: ")?.rsplit_once("/lib/gcc/"));
+    let Some((prefix, rest)) = install else {
+        return Vec::new();
+    };
+
+    let prefix = Path::new(prefix.trim_end_matches("/bin/.."));
+    let target = rest.split('/').take(1).filter(|target| !target.is_empty());
+    ["bin", "lib", "libexec"]
+        .into_iter()
+        .chain(target)
+        .map(|dir| prefix.join(dir))
+        .collect()
+}
+
 fn base_command(bwrap: &Path) -> Command {
     let mut command = Command::new(bwrap);
     command.args(["--unshare-all", "--die-with-parent", "--new-session"]);
@@ -56,8 +88,15 @@ fn base_command(bwrap: &Path) -> Command {
     command
 }
 
-/// Returns a command that runs `program` with this `access`. A compiler also gets its `sysroot`.
-pub fn command(bwrap: &Path, program: &Path, access: &Access, sysroot: &Path) -> Command {
+/// Returns a command that runs `program` with this `access`. A compiler also gets its `sysroot`,
+/// and the [`linker_dirs`].
+pub fn command(
+    bwrap: &Path,
+    program: &Path,
+    access: &Access,
+    sysroot: &Path,
+    linker_dirs: &[PathBuf],
+) -> Command {
     let mut command = base_command(bwrap);
     // This comes first, because the other mounts may be below it.
     if let Some(dir) = access
@@ -74,6 +113,9 @@ pub fn command(bwrap: &Path, program: &Path, access: &Access, sysroot: &Path) ->
     } else {
         command.args(["--proc", "/proc"]);
         command.arg("--ro-bind").args([sysroot, sysroot]);
+        for dir in linker_dirs {
+            command.arg("--ro-bind-try").args([dir, dir]);
+        }
     }
 
     for dir in access.package.iter().chain([&access.current_dir]) {
@@ -89,4 +131,17 @@ pub fn command(bwrap: &Path, program: &Path, access: &Access, sysroot: &Path) ->
     command.args(["--remount-ro", "/", "--chdir"]);
     command.arg(&access.current_dir).arg("--").arg(program);
     command
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_compiler_gets_gccs_directories_but_not_their_parent() {
+        let dirs = gcc_dirs("install: /home/ann/bin/../lib/gcc/x86_64-linux/16.2.0/\nprograms: =/");
+        let expected = ["bin", "lib", "libexec", "x86_64-linux"];
+        assert_eq!(dirs, expected.map(|dir| Path::new("/home/ann").join(dir)));
+        assert!(gcc_dirs("programs: =/usr/bin\nlibraries: =/usr/lib/gcc/a").is_empty());
+    }
 }
