@@ -188,6 +188,7 @@ pub struct Test {
 
 #[derive(Args)]
 pub struct List {
+    /// Only this lab
     pub lab: Option<String>,
 }
 
