@@ -194,6 +194,7 @@ pub struct List {
 
 #[derive(Args)]
 pub struct Goto {
+    /// A lab, such as raft
     pub lab: String,
     /// Without a stage, it goes to the lab's first unfinished one
     pub stage: Option<String>,
@@ -201,6 +202,7 @@ pub struct Goto {
 
 #[derive(Args)]
 pub struct Route {
+    /// A lab, such as raft
     pub lab: String,
     /// `guided` or `whole`. Without one, it shows which route you're on
     pub route: Option<lab_source::route::Route>,
@@ -210,6 +212,7 @@ pub struct Route {
 pub struct Hint {
     /// Without a lab and a stage, the hint is for the current stage
     pub lab: Option<String>,
+    /// The stage's number or name
     pub stage: Option<String>,
     /// With json, it never asks
     #[arg(long, default_value = "text")]
@@ -260,6 +263,7 @@ type Choices = Vec<usize>;
 
 #[derive(Args, Default)]
 pub struct Replay {
+    /// A lab, such as raft
     pub lab: Option<String>,
     /// A graded test, one of your own tests, or a run that you saved in the explorer
     pub test: Option<String>,
@@ -303,6 +307,7 @@ fn parse_choices(text: &str) -> Result<Choices, &'static str> {
 
 #[derive(Args)]
 pub struct Explore {
+    /// A lab, such as raft
     pub lab: Option<String>,
     /// `last` starts from your last failure, and RUN from a run that the book shows
     #[arg(value_name = "last|RUN")]
@@ -341,6 +346,7 @@ pub struct Part {
 
 #[derive(Args)]
 pub struct Bench {
+    /// A lab, such as raft
     pub lab: String,
     /// A regular expression that selects cases by name, such as `maglev`
     pub filter: Option<String>,
