@@ -230,7 +230,8 @@ earlier() {
   rust=$(pinned ann)
   solve ann rpc
   upload ann first/ann_1_101_rpc.zip labs/rpc
-  lab old course grade ../first rpc --stages 1-2 --roster "$given/canvas.csv" --out ../results
+  # That release's sandbox can't reach a linker outside of /usr, and Ann's code is our own.
+  lab old course grade ../first rpc --stages 1-2 --no-sandbox --roster "$given/canvas.csv" --out ../results
   mkdir ../late
   lab instructor course grade ../late week-1 --out ../results --dry-run
   said "cargo lab course rust $rust"
