@@ -243,8 +243,12 @@ earlier() {
   for name in lock cache hash-ring; do
     lab instructor course handout "../$name" "$name" --stages 1 --yes
   done
+  # Ann's tests for rpc wouldn't compile with this release's simulator.
+  if lab lock update ../ann; then fail "an update has left a lab at an earlier release"; fi
+  said "it doesn't have rpc"
+  lab instructor course handout ../so-far rpc lock --yes
   # The first update brings this release, and the second one compiles its updater in Ann's workbook.
-  update ann lock
+  update ann so-far
   update ann cache
   update_again ann hash-ring
   [ -f ../ann/labs/rpc/tests/mine.rs ] || fail "an update has removed a file of an earlier lab"

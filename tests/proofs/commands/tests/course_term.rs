@@ -124,6 +124,25 @@ fn an_update_from_a_handout_of_one_lab_keeps_the_other_labs() {
 }
 
 #[test]
+fn a_handout_from_a_newer_release_has_to_bring_every_lab() {
+    let copy = Copy::of_the_workbook("term_newer");
+    let student = hand_out(&copy, "term_newer_out", "toy");
+    let update = "update ../term_newer_out";
+    copy.edit("Cargo.toml", "version = \"0.1.0\"", "version = \"0.2.0\"");
+
+    hand_out(&copy, "term_newer_next", "nasty")
+        .lab(update)
+        .ends_with(2)
+        .has("it doesn't have toy");
+    assert!(!student.path("labs/nasty").exists());
+
+    hand_out(&copy, "term_newer_next", "toy nasty")
+        .lab(update)
+        .ends_with(0);
+    assert!(student.path("labs/nasty").exists());
+}
+
+#[test]
 fn a_mistyped_command_option_or_assignment_gets_a_suggestion() {
     let copy = Copy::of_the_workbook("term_typos");
     copy.write("course.toml", COURSE);

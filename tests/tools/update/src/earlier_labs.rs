@@ -1,5 +1,6 @@
 //! Keeps the labs and bug hunts from a student's earlier handouts when the new one doesn't include
-//! them. A *handout* is a release that an instructor has cut down to an assignment.
+//! them, as long as both are from the same release. A *handout* is a release that an instructor has
+//! cut down to an assignment.
 //!
 //! Before the update is planned, we copy their files into the new release, and add their entries to
 //! the files that list every lab. The plan then doesn't find anything to remove.
@@ -39,6 +40,15 @@ pub fn add(root: &Path, release: &mut Release) -> Result<Kept, Error> {
     let mut labs = manifest::lab_names(&root.join("tests/graded"))?;
     labs.retain(|lab| !release.labs.contains(lab));
     let files = &mut release.files;
+    // A lab's tests only compile with the simulator of their own release.
+    if !labs.is_empty() && !is_same_release(root, files)? {
+        return Err(Error::Usage(format!(
+            "this handout is from a newer release than your workbook, so it has to update all \
+             your labs, but it doesn't have {}. Nothing was changed. Ask your instructor for a \
+             handout that includes every lab so far",
+            labs.join(", ")
+        )));
+    }
     merge_file(root, files, CATALOGUE, merge_catalogue)?;
 
     let mut dirs = hunt_dirs_to_keep(root, files, &release.labs)?;
@@ -135,7 +145,6 @@ pub fn ignore_lock_file_changes(root: &Path, plan: &mut Plan, kept: &Kept) {
 /// Copies the workbook's files in `dirs` into `files`, along with what they depend on. Returns the
 /// hashes that the workbook lists for the copied files.
 fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<Hashes, Error> {
-    let is_same_release = is_same_release(root, files)?;
     let mut carried = checksums::listed(root)?;
 
     // Also keep the references and servers that the kept labs and hunts are compiled with.
@@ -151,17 +160,13 @@ fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<H
         let is_newer =
             path.starts_with("solutions/") && files.contains_key(&package_manifest(path));
         // A kept chapter may show a figure or include a file of another lab.
-        let may_be_needed =
-            is_same_release || path.starts_with("book/src/") || path.starts_with("tests/graded/");
-        let fills_gap = may_be_needed && !files.contains_key(path);
+        let fills_gap = !files.contains_key(path);
         (is_in_kept_dir || fills_gap) && !is_newer && root.join(path).is_file()
     });
 
-    // These packages have a feature for each lab. Another release may have other targets, so its
-    // manifests stay as they are.
-    let is_shared = |path: &&String| {
-        is_same_release && path.starts_with("tests/exercises/") && path.ends_with("/Cargo.toml")
-    };
+    // These packages have a feature for each lab.
+    let is_shared =
+        |path: &&String| path.starts_with("tests/exercises/") && path.ends_with("/Cargo.toml");
     let shared: Vec<String> = files.keys().filter(is_shared).cloned().collect();
     for path in shared {
         merge_file(root, files, &path, manifests::merge_package)?;
