@@ -13,8 +13,8 @@ mod course_handout;
 mod course_hidden;
 mod course_left_out;
 mod course_merge;
-#[cfg(unix)]
 mod course_old_results;
+#[cfg(unix)]
 mod course_ready;
 mod course_results;
 mod course_roster;
