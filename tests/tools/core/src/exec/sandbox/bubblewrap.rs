@@ -59,7 +59,7 @@ pub fn linker_dirs() -> Vec<PathBuf> {
     })
 }
 
-/// Finds GCC's directories in a line such as `install: /opt/gcc/lib/gcc/TARGET/16.2.0/`. We don't
+/// Finds GCC's directories in a line such as `install: PREFIX/lib/gcc/TARGET/16.2.0/`. We don't
 /// return the prefix itself, because that could be the instructor's home directory.
 fn gcc_dirs(search_dirs: &str) -> Vec<PathBuf> {
     let install = search_dirs
