@@ -2,7 +2,7 @@
 
 #![cfg(unix)]
 
-use crate::support::Copy;
+use crate::support::{Copy, Said};
 use std::os::unix::fs::PermissionsExt;
 
 #[test]
@@ -31,4 +31,24 @@ fn a_toolchain_that_something_else_chose_is_not_to_be_installed() {
     assert!(!by_hand.contains("install"), "{by_hand}");
     let other = advice(None);
     assert!(other.contains("Put ~/.cargo/bin first in PATH"), "{other}");
+}
+
+#[test]
+fn the_disk_that_counts_is_the_one_with_the_target_directory() {
+    let copy = Copy::of_the_workbook("doctor_disk");
+    let script = "#!/bin/sh\necho header\n\
+        case $2 in */doctor_disk/target*) echo d 0 0 93000;; *) echo d 0 0 93000000;; esac\n";
+    copy.write("bin/df", script);
+    let permissions = std::fs::Permissions::from_mode(0o755);
+    std::fs::set_permissions(copy.path("bin/df"), permissions).unwrap();
+    let path = format!(
+        "{}:{}",
+        copy.path("bin").display(),
+        std::env::var("PATH").unwrap()
+    );
+
+    let mut command = copy.command("doctor --port 0");
+    Said::of(command.env("PATH", path).output().unwrap())
+        .ends_with(3)
+        .has("90 MiB free, but a build needs");
 }

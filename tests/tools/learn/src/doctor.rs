@@ -204,7 +204,9 @@ fn check_temp_dir() -> bool {
 const MIN_FREE_MIB: u64 = 3_000;
 
 fn check_disk(workbook: &Workbook) -> bool {
-    let Some(free) = machine::free_mib(&workbook.root) else {
+    let build_dir = build_folder::for_workbook(&workbook.root);
+    let existing = build_dir.ancestors().find(|dir| dir.is_dir());
+    let Some(free) = existing.and_then(machine::free_mib) else {
         report_note("disk", "can't tell how much space is free");
         return true;
     };
