@@ -150,7 +150,8 @@ impl Messages {
 
     fn handle_diagnostic(&mut self, message: &Diagnostic, root: &Path, quiet: bool) {
         let is_error = message.level.starts_with("error");
-        self.is_spoiled_by_probe |= is_error && message.spans.iter().any(Span::is_after_probe);
+        let mut spans = message.spans.iter().map(Span::outside_library_macros);
+        self.is_spoiled_by_probe |= is_error && spans.any(Span::is_after_probe);
 
         let rendered = tidy(message.rendered.as_deref().unwrap_or_default(), root);
         let rendered = strip_advice(&probes::without_probes(&rendered));
@@ -168,7 +169,7 @@ impl Messages {
             let span = message.spans.iter().find(|span| span.points_at_code());
             self.errors.push(CompileError {
                 summary: plain.lines().next().unwrap_or_default().to_string(),
-                location: span.map(|span| span.describe(root)),
+                location: span.map(|span| span.outside_library_macros().describe(root)),
                 origin: span.map(|span| span.origin(root)),
                 plain: plain.clone(),
                 rendered: rendered.to_string(),
@@ -217,6 +218,17 @@ impl Span {
 
     fn file(&self, root: &Path) -> String {
         tidy(&self.file_name, root).replace('\\', "/")
+    }
+
+    /// Follows the macros of other crates, such as `format!`, back to their call, as the compiler's
+    /// own message does. Only the files of the workspace that's being built have relative paths.
+    fn outside_library_macros(&self) -> &Span {
+        match &self.expansion {
+            Some(call) if Path::new(&self.file_name).has_root() && call.span.byte_end > 0 => {
+                call.span.outside_library_macros()
+            }
+            _ => self,
+        }
     }
 
     /// Returns the file and line, following macro expansions back to the outermost call.
