@@ -15,8 +15,11 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{Explanation, StageResult, TestResult, Verdict};
 use lab_debugger::{Opening, Run, Trace, TraceFile};
-use std::slice;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use std::{panic, slice, thread};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// A test without a seed has to be rerun from the start, so we don't explain one that's slower than
 /// this.
@@ -95,7 +98,14 @@ impl Replayer<'_> {
             && self.is_quick(result, settings)?
             && let Some(file) = self.simplest_failure(result, settings)?
         {
-            explain(result, &Run::new(file));
+            let mut explained = result.clone();
+            let work = move || {
+                explain(&mut explained, &Run::new(file));
+                explained
+            };
+            if let Some(explained) = run_until_canceled(self.cancel, work) {
+                *result = explained;
+            }
         }
         Ok(())
     }
@@ -160,6 +170,26 @@ impl Replayer<'_> {
     }
 }
 
+/// Runs `work` on another thread, and returns `None` as soon as `cancel` is set. The debugger can't
+/// be interrupted, so the thread then finishes in the background.
+fn run_until_canceled<T: Send + 'static>(
+    cancel: &AtomicBool,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Option<T> {
+    let worker = thread::spawn(work);
+    while !worker.is_finished() {
+        if cancel.load(Ordering::Relaxed) {
+            return None;
+        }
+        thread::sleep(POLL_INTERVAL);
+    }
+    Some(
+        worker
+            .join()
+            .unwrap_or_else(|payload| panic::resume_unwind(payload)),
+    )
+}
+
 /// Returns the simplest failure if rerunning it would reproduce it, which rules out a failed
 /// determinism check.
 fn replayable_failure(result: &StageResult) -> Option<&TestResult> {
@@ -205,6 +235,15 @@ pub fn explain(result: &mut StageResult, run: &Run) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn canceling_does_not_wait_for_the_explanation() {
+        assert_eq!(run_until_canceled(&AtomicBool::new(false), || 7), Some(7));
+
+        let (_sender, never) = std::sync::mpsc::channel::<()>();
+        let work = move || never.recv();
+        assert_eq!(run_until_canceled(&AtomicBool::new(true), work), None);
+    }
 
     #[test]
     fn folded_events_count_towards_the_limit() {

@@ -70,24 +70,31 @@ impl Sentence<'_> {
         let is_about_effect = self.describes_output() || self.essential_remark().is_some();
         let shown_change = self.best_change().filter(|_| !is_about_effect);
 
-        let of_effect = |effect: &Event| {
-            self.is_worth_locating(effect)
-                .then(|| effect.location().to_string())
+        // Checking a line takes a pass over the trace, and a loop has thousands of effects on one.
+        let mut seen = BTreeSet::new();
+        let mut of_effect = |effect: &Event| {
+            let location = effect.location().to_string();
+            let is_new = !self.is_routine(effect) && seen.insert(location.clone());
+            (is_new && self.is_worth_locating(effect)).then_some(location)
         };
-        let mut locations: Vec<String> = on_file.chain(unsynced).filter_map(of_effect).collect();
+        let on_disk = on_file.chain(unsynced);
+        let mut locations: Vec<String> = on_disk.filter_map(&mut of_effect).collect();
         locations.extend(shown_change.and_then(|change| line_of_change(functions, change)));
         let effects = self.best_output().into_iter().chain(non_timers);
         locations.extend(effects.filter_map(of_effect));
         locations
     }
 
-    /// Returns false if `effect` is routine, or comes from a shared helper or from provided code.
-    /// In that case, a function's name is more useful than the effect's line.
+    /// Returns true if `effect` only truncates a file on a restart.
+    fn is_routine(&self, effect: &Event) -> bool {
+        self.run.is_restart(self.step) && effect.file().is_some() && !effect.details().is_save
+    }
+
+    /// Returns false if the line of `effect` is unknown, or in a shared helper or provided code. In
+    /// that case, a function's name is more useful.
     fn is_worth_locating(&self, effect: &Event) -> bool {
         let run = self.run;
-        let truncates_on_restart =
-            run.is_restart(self.step) && effect.file().is_some() && !effect.details().is_save;
-        if effect.location().is_empty() || truncates_on_restart {
+        if effect.location().is_empty() {
             return false;
         }
         // Async code has no handler that we could name instead.

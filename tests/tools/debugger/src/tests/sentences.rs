@@ -156,3 +156,14 @@ fn lists_every_step_despite_long_values_and_a_long_violation() {
     assert_eq!(text.matches("count 0 → 1").count(), 3, "{text}");
     assert_contains(&text, "S1 is asked Put{…, key: 7}");
 }
+
+/// With a pass over the trace for each send, this would run for hours.
+#[test]
+fn a_handler_that_sends_in_a_loop_is_located() {
+    let mut run = Sketch::with_fields("Node { count: 0 }");
+    run.step(1, "op", "Add");
+    for _ in 0..100_000 {
+        run.send(2, "Add").detail("at", "labs/toy/src/task.rs:17");
+    }
+    assert_contains(&run.look_at(""), "[task.rs:17]");
+}
