@@ -19,6 +19,9 @@ use std::path::{Path, PathBuf};
 /// The limit on a report's message, which may come from the code under test.
 const MAX_MESSAGE_BYTES: usize = 16 * 1024;
 
+/// How much we keep of a trace that's too large. More would only make its replay slow.
+const MAX_EVENTS_IN_CUT_TRACE: usize = 10_000;
+
 /// The default for `LAB_HANDLER_SECONDS`. A typical handler takes microseconds.
 const DEFAULT_HANDLER_SECONDS: u64 = 10;
 
@@ -132,6 +135,8 @@ pub(crate) struct Settings {
     /// `LAB_FAILURE`: where to write the trace of a failed run, so that it can be shown without a
     /// rerun.
     pub(crate) failure: Option<PathBuf>,
+    /// `LAB_FILE_BYTES`: the size of a file above which `cargo lab` kills the test.
+    max_file_bytes: Option<u64>,
     /// `LAB_SCHEDULE`: a file with a schedule to play instead of exploring.
     #[allow(dead_code)]
     pub(crate) schedule: Option<PathBuf>,
@@ -174,6 +179,7 @@ impl Settings {
             handler_seconds: env_number("LAB_HANDLER_SECONDS").unwrap_or(DEFAULT_HANDLER_SECONDS),
             trace: env::var_os("LAB_TRACE").map(PathBuf::from),
             failure: env::var_os("LAB_FAILURE").map(PathBuf::from),
+            max_file_bytes: env_number("LAB_FILE_BYTES"),
             schedule: env::var_os("LAB_SCHEDULE").map(PathBuf::from),
             title: env_text("LAB_TITLE"),
             lab: env_text("LAB_NAME"),
@@ -279,22 +285,48 @@ impl Settings {
     /// Writes the trace to the requested files. If `LAB_TRACE` isn't set and the run failed, prints
     /// the nodes' notes so that they appear in the test's output.
     pub(crate) fn save_trace(&self, trace: &Trace, failed: bool) {
-        let to_json = || {
-            if self.is_for_debugger() {
-                trace.to_json()
-            } else {
-                trace.to_json_without_facts()
-            }
-        };
-
         match &self.trace {
-            Some(path) => write_trace(path, &to_json()),
+            Some(path) => write_trace(path, &self.serialize(trace)),
             None if failed => print!("{}", trace::notes(trace)),
             None => {}
         }
         if let Some(path) = self.failure.as_ref().filter(|_| failed) {
-            write_trace(path, &to_json());
+            write_trace(path, &self.serialize(trace));
         }
+    }
+
+    /// Returns the trace as JSON. If that's too large for a file, as in a message storm, it only
+    /// has the start of the run.
+    fn serialize(&self, trace: &Trace) -> String {
+        let to_json = if self.is_for_debugger() {
+            Trace::to_json
+        } else {
+            Trace::to_json_without_facts
+        };
+        let max_bytes = self.max_file_bytes.unwrap_or(u64::MAX);
+
+        let mut json = to_json(trace);
+        let mut count = trace.events.len();
+        while json.len() as u64 > max_bytes && count > 0 {
+            count = MAX_EVENTS_IN_CUT_TRACE.min(count / 2);
+            json = to_json(&first_events(trace, count));
+        }
+        json
+    }
+}
+
+/// Returns a copy of `trace` that ends after `count` events, and whose title says so.
+fn first_events(trace: &Trace, count: usize) -> Trace {
+    let total = trace.events.len();
+    let mut facts = trace.facts.clone();
+    // Each of these entries belongs to a different event.
+    facts.passed_probes.truncate(count);
+    Trace {
+        title: format!("{} (only the first {count} of {total} events)", trace.title),
+        folded: trace.folded + total - count,
+        facts,
+        events: trace.events[..count].to_vec(),
+        ..trace.head()
     }
 }
 

@@ -31,7 +31,8 @@ pub struct Trace {
     /// How many messages were omitted because they changed nothing, such as heartbeats.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub left_out: usize,
-    /// How many events the lab omitted because they're far from the violation.
+    /// How many events were omitted because they're far from the violation, or because the file
+    /// would have been too large.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub folded: usize,
     /// The graded test's name. The book's traces have none.

@@ -107,7 +107,8 @@ impl TestProcess<'_> {
                 .args(["--exact", &name, "--nocapture", "--test-threads=1"])
                 .env("LAB_REPORT", &report)
                 .env("LAB_TEST", self.test)
-                .env("LAB_NAME", self.lab);
+                .env("LAB_NAME", self.lab)
+                .env("LAB_FILE_BYTES", limits.output_bytes.to_string());
             for name in HARNESS_VARS {
                 command.env_remove(name);
             }
