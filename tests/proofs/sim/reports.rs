@@ -72,6 +72,41 @@ mod inner {
     }
     #[test]
     #[ignore = "run by the cases below"]
+    fn local_guard() {
+        grade("T-I1", |t| {
+            t.swarm(&odd::scenario(odd::Odd::PanicsWithLocalGuard), ())
+        });
+    }
+    #[test]
+    #[ignore = "run by the cases below"]
+    fn guard_in_swarm() {
+        grade("T-I1", |t| {
+            t.swarm(&odd::scenario(odd::Odd::PanicsWithGuardInField), ())
+        });
+    }
+    #[test]
+    #[ignore = "run by the cases below"]
+    fn guard_in_script() {
+        let scene = odd::scenario(odd::Odd::PanicsWithGuardInField);
+        grade("T-I1", |t| {
+            t.script(&scene, (), |w| w.op(node::Addr(0), 7));
+        });
+    }
+    #[test]
+    #[ignore = "run by the cases below"]
+    fn guard_in_test() {
+        grade("T-I1", |_| {
+            let _guard = odd::Guard;
+            let _ = std::panic::catch_unwind(|| panic!("the first panic"));
+        });
+    }
+    #[test]
+    #[ignore = "run by the cases below"]
+    fn storm() {
+        grade("T-I1", |t| t.swarm(&odd::scenario(odd::Odd::SendLoop), ()));
+    }
+    #[test]
+    #[ignore = "run by the cases below"]
     fn endless() {
         grade("T-I1", |_| {
             panic!(
@@ -196,7 +231,48 @@ fn run(test: &str, settings: &[(&str, &str)]) -> (Value, String) {
         );
     }
     fs::remove_file(&path).expect("the report's file");
-    (record, String::from_utf8_lossy(&output.stdout).into_owned())
+    let printed = [output.stdout, output.stderr].concat();
+    (record, String::from_utf8_lossy(&printed).into_owned())
+}
+
+#[test]
+fn a_panic_in_a_drop_does_not_hide_the_first_panic() {
+    for (test, has_replay) in [
+        ("guard_in_swarm", true),
+        ("guard_in_script", true),
+        ("guard_in_test", false),
+    ] {
+        let record = report(test, &[("LAB_NAME", "toy")]);
+        let message = record["message"].as_str().expect("a message");
+        assert!(message.contains("the first panic"), "{record}");
+        assert_eq!(record["replay"].is_string(), has_replay, "{record}");
+    }
+
+    // A second panic during unwinding aborts the process, so there's no record.
+    let (_, printed) = run("local_guard", &[]);
+    let (_, panic) = printed.split_once(" panicked at ").expect("a panic");
+    assert!(
+        panic.starts_with("tests/proofs/sim/toys/odd.rs:"),
+        "{printed}"
+    );
+    assert_eq!(panic.lines().nth(1), Some("the first panic"), "{printed}");
+}
+
+#[test]
+fn a_trace_that_is_too_large_for_a_file_keeps_its_start() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let path = dir.path().join("trace");
+    let settings = [
+        ("LAB_FAILURE", path.to_str().expect("a path in UTF-8")),
+        ("LAB_FILE_BYTES", "100000"),
+    ];
+    assert_eq!(report("storm", &settings)["outcome"], "failed");
+
+    let text = fs::read_to_string(&path).expect("the trace was written");
+    assert!(text.len() <= 100_000, "{} bytes", text.len());
+    let trace = Trace::from_json(&text).expect("it reads");
+    assert!(trace.title.contains("only the first"), "{}", trace.title);
+    assert!(trace.violation.is_some() && !trace.events.is_empty());
 }
 
 #[test]

@@ -11,6 +11,7 @@ use crate::report::truncate;
 use node::Addr;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::cell::{Cell, RefCell};
+use std::io::Write;
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, Once};
@@ -20,6 +21,9 @@ pub(crate) const OUR_BUG: &str = "this is a bug in the simulator, not in your co
 
 /// The start of the message of a `todo!`.
 const TODO_PREFIX: &str = "not yet implemented";
+
+/// The message of Rust's own last panic before it aborts, if a `Drop` panics during unwinding.
+const PANIC_IN_CLEANUP: &str = "panic in a destructor during cleanup";
 
 /// Longer panic messages are truncated in traces and reports.
 const MAX_MESSAGE_BYTES: usize = 8 * 1024;
@@ -145,12 +149,29 @@ pub(crate) fn install() {
     HOOK.call_once(|| {
         let previous_hook = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
+            if info.payload_as_str() == Some(PANIC_IN_CLEANUP) {
+                print_first_panic();
+            }
             record(info);
             if CATCH_DEPTH.get() == 0 && !IS_SILENT.load(Ordering::Relaxed) {
                 previous_hook(info);
             }
         }));
     });
+}
+
+/// Prints this thread's first panic in Rust's usual format, which `cargo lab` reads. Call this if
+/// the process is about to abort, because then there won't be a report.
+fn print_first_panic() {
+    let Some(Panic { message, location }) = first_in_thread() else {
+        return;
+    };
+    let thread = std::thread::current();
+    let name = thread.name().unwrap_or("<unnamed>");
+    let location = location.as_deref().unwrap_or("an unknown place");
+    let text = format!("\nthread '{name}' panicked at {location}:\n{message}\n");
+    // The test harness would capture an `eprintln!`, and lose it in the abort.
+    let _ = std::io::stderr().write_all(text.as_bytes());
 }
 
 /// Stores a panic as the latest one, and as the first if there hasn't been another.

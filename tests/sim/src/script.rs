@@ -148,6 +148,10 @@ impl<N: Node> Script<N> {
         let failure = self.world.take_failure();
         let recorded = self.world.take_trace(failure.as_ref(), Vec::new());
         let trace = recorded.expect("a script is always recorded");
+        if failure.is_some() {
+            self.world.discard_nodes();
+        }
+
         Played {
             value: if failure.is_none() { played.ok() } else { None },
             checks: self.checks + self.world.handlers(),

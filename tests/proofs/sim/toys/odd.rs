@@ -38,6 +38,10 @@ pub enum Odd {
     LossyWire,
     /// The handler panics.
     Panics,
+    /// The handler panics, and then so does the `Drop` of a local variable.
+    PanicsWithLocalGuard,
+    /// The handler panics, and later so does the `Drop` of the node.
+    PanicsWithGuardInField,
     /// The handler is still to do.
     Todo,
     /// The handler panics and nobody hears it.
@@ -54,6 +58,17 @@ pub struct Number {
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Pair {
     sum: u64,
+    guard: Option<Guard>,
+}
+
+/// Panics when it's dropped.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct Guard;
+
+impl Drop for Guard {
+    fn drop(&mut self) {
+        panic!("the guard was dropped");
+    }
 }
 
 static CALLS: AtomicU64 = AtomicU64::new(0);
@@ -76,7 +91,10 @@ impl Node for Pair {
             cx.disk().append("started", [1]);
             cx.disk().sync("started");
         }
-        Pair { sum: 0 }
+        Pair {
+            sum: 0,
+            guard: None,
+        }
     }
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Number) {
@@ -112,6 +130,14 @@ impl Node for Pair {
             Odd::Stranger => cx.send(Addr(7), number(n)),
             Odd::LossyWire => cx.send(other, Number { n, hidden: 5 }),
             Odd::Panics => panic!("the sum is {}", self.sum),
+            Odd::PanicsWithLocalGuard => {
+                let _guard = Guard;
+                panic!("the first panic");
+            }
+            Odd::PanicsWithGuardInField => {
+                self.guard = Some(Guard);
+                panic!("the first panic");
+            }
             Odd::Todo => todo!("task 1.1"),
             Odd::Swallows => {
                 let _ = std::panic::catch_unwind(|| panic!("nobody hears this"));

@@ -72,7 +72,9 @@ impl Test {
             return Some(failed.clone());
         }
         if let Some(panic) = panic {
-            return Some(Failed::from_panic(self.invariant, &panic));
+            // A later panic, as in a `Drop`, often follows from the first.
+            let first = stray.unwrap_or(panic);
+            return Some(Failed::from_panic(self.invariant, &first));
         }
         if let Some(stray) = stray {
             let mut failed = Failed::from_panic(self.invariant, &stray);

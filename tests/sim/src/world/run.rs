@@ -4,6 +4,7 @@
 use crate::check::Checker;
 use crate::digest::Digest;
 use crate::key::FaultKey;
+use crate::panics;
 use crate::runs::{Outcome, RunSpec};
 use crate::scenario::Scenario;
 use crate::time::micros;
@@ -58,6 +59,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
+    /// Drops the nodes of a failed run. They were stopped in the middle of their work, so a `Drop`
+    /// may panic, and that mustn't replace the failure.
+    pub(crate) fn discard_nodes(&mut self) {
+        for host in std::mem::take(&mut self.core.hosts) {
+            let _ = panics::keeping_backtrace(|| panics::catch_expected(|| drop(host)));
+        }
+    }
+
     pub(super) fn into_outcome(mut self, spec: &RunSpec) -> Outcome<N> {
         let failure = self.take_failure();
         let itemized = self.core.net.injector.itemized();
@@ -77,6 +86,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             && let Some(keys) = &spec.kept
         {
             trace.facts.phase_keys = Some(keys.iter().map(FaultKey::to_string).collect());
+        }
+
+        if failure.is_some() {
+            self.discard_nodes();
         }
 
         let net = self.core.net;
