@@ -42,7 +42,8 @@ pub struct Replayer<'a> {
 }
 
 /// Like [`testing::run_stages`], but tries to add an [`Explanation`] to each stage's simplest
-/// failure.
+/// failure. With [`Settings::stops_after_timeout`], a timeout also skips the stages that build on
+/// it.
 pub(crate) fn run_stages(
     workbook: &Workbook,
     package: &Package,
@@ -54,6 +55,7 @@ pub(crate) fn run_stages(
 ) -> Result<(Vec<StageResult>, Built), Error> {
     let built = testing::build(package, stages, cancel)?;
     let mut results = Vec::new();
+    let mut timed_out = false;
     for stage in stages.iter().filter(|_| !built.cancelled) {
         let replayer = Replayer {
             workbook,
@@ -63,7 +65,13 @@ pub(crate) fn run_stages(
             built: &built,
             cancel,
         };
-        let mut result = replayer.run(settings)?;
+        let mut result = if timed_out && settings.stops_after_timeout && !lab.independent {
+            testing::skip_stage(stage)
+        } else {
+            replayer.run(settings)?
+        };
+        timed_out |= result.count(Verdict::Timeout) > 0;
+
         // The result is still valid without an explanation.
         if let Err(error) = replayer.add_explanation(&mut result, settings) {
             notes::say(&format!(

@@ -129,6 +129,7 @@ pub fn run(
     let mut settings = settings.clone();
     settings.on_first_failure = Some(screen::print_first_failure);
     settings.locates_fault = true;
+    settings.stops_after_timeout = true;
     if !settings.is_partial() {
         settings.rejected = Violations::find(workbook, lab).by_stage();
         settings

@@ -9,7 +9,7 @@
 
   /**
    * @typedef {{name: string, title?: string, invariant: string, verdict: string, message: string | null,
-   *   replay: string | null}} Test
+   *   replay: string | null, untried?: boolean}} Test
    */
   /**
    * @typedef {{stage: number, title?: string, points: number, max: number, hints_used?: number, tests?: Test[]}} Stage
@@ -133,8 +133,9 @@
 
     /** @type {Record<string, string>} */
     const groups = { passed: 'passed', todo: 'to do', not_built: 'not built' };
-    const counts = ['passed', 'failed', 'to do', 'not built'].flatMap((group) => {
-      const count = tests.filter((test) => (groups[test.verdict] || 'failed') === group).length;
+    const groupOf = (/** @type {Test} */ test) => (test.untried ? 'not tried' : groups[test.verdict] || 'failed');
+    const counts = ['passed', 'failed', 'to do', 'not built', 'not tried'].flatMap((group) => {
+      const count = tests.filter((test) => groupOf(test) === group).length;
       return count ? `${count} ${group}` : [];
     });
 
@@ -212,7 +213,7 @@
       .join('');
     const sentence = test.title ?? test.name.replaceAll('_', ' ').replace(/^./, (first) => first.toUpperCase());
     const title = test.name.startsWith('mine::') ? `<code>${esc(test.name)}</code>` : `<div>${esc(sentence)}</div>`;
-    const label = VERDICT_LABELS[test.verdict] || esc(test.verdict);
+    const label = test.untried ? 'not tried' : VERDICT_LABELS[test.verdict] || esc(test.verdict);
     return `<li class="ls-${kind}"><b class="ls-word">${label}</b>${title}${details}</li>`;
   }
 

@@ -40,10 +40,13 @@ pub struct Settings {
     pub locates_fault: bool,
     /// Don't start any more of a stage's tests once one hasn't passed.
     pub fail_fast: bool,
+    /// Skip the rest of a stage's tests once one has timed out. They'd probably reach the same
+    /// loop, and each would take as long.
+    pub stops_after_timeout: bool,
     /// Run a test even if it has `#[ignore]`.
     pub includes_ignored: bool,
-    /// Called right away with a stage's first failed [`Kind::Judged`] test, unless it's a star test
-    /// or the last one to finish.
+    /// Called right away with a stage's first timeout or failed [`Kind::Judged`] test, unless it's
+    /// a star test or the last one to finish.
     pub on_first_failure: Option<fn(&TestResult)>,
     pub filter: Filter,
     /// The stages that break one of the [`crate::source::rules`] or have an added crate, each with

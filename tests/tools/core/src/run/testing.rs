@@ -9,6 +9,7 @@ mod packages;
 mod stage;
 
 pub use packages::{Side, package, proofs};
+pub use stage::skip_stage;
 
 use crate::build::cargo::{self, Built, Package};
 use crate::build::lab_copy::ALL_STAGES_TARGET;

@@ -92,8 +92,9 @@ pub struct TestResult {
     pub faults: Option<u64>,
     #[serde(default)]
     pub location: Option<String>,
-    /// Whether the test failed without running: either the code breaks one of our rules, or this is
-    /// a bug and the learner's own tests fail on the reference solution.
+    /// Whether the test didn't run, although it was built: the code breaks one of our rules, an
+    /// earlier test timed out, or this is a bug and the learner's own tests fail on the reference
+    /// solution.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub untried: bool,
     /// How many runs a black-box judge searched for a failure.
@@ -204,6 +205,12 @@ impl TestResult {
     /// Returns true if neither test ran and both give the same reason, which we then print once.
     pub fn skipped_for_same_reason(&self, other: &TestResult) -> bool {
         self.did_not_run() && other.did_not_run() && self.message == other.message
+    }
+
+    /// Returns true if we didn't start the test because an earlier one timed out. Unlike the other
+    /// reasons for [`TestResult::untried`], that isn't a failure.
+    pub fn was_skipped(&self) -> bool {
+        self.untried && self.verdict == Verdict::Unknown
     }
 
     pub fn did_not_run(&self) -> bool {

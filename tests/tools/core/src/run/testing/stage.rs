@@ -30,6 +30,29 @@ impl Job<'_> {
     }
 }
 
+/// Returns the result of a stage that we don't run, because an earlier one timed out.
+pub fn skip_stage(stage: &Stage) -> StageResult {
+    let points = stage.test_points();
+    let tests = stage.tests().iter().zip(&points);
+    StageResult {
+        stage: stage.number(),
+        title: stage.title.clone(),
+        points: Points::default(),
+        max: points.iter().copied().sum(),
+        hints_used: 0,
+        tests: tests.map(|(test, max)| skip_test(test, *max)).collect(),
+        stars: Vec::new(),
+    }
+}
+
+fn skip_test(test: &Test, max: Points) -> TestResult {
+    let reason = "skipped, because an earlier test ran out of time";
+    TestResult {
+        untried: true,
+        ..blank_result(test, max, Verdict::Unknown, reason.to_string())
+    }
+}
+
 impl StageRunner<'_> {
     /// Runs the stage's tests that match the filter. Star tests are only reported if all the others
     /// pass.
@@ -122,7 +145,8 @@ impl StageRunner<'_> {
     }
 
     /// Returns the results in the order of `jobs`. Once a regular test hasn't passed, we don't
-    /// start any more star tests, or any tests at all with [`Settings::fail_fast`].
+    /// start any more star tests, or any tests at all with [`Settings::fail_fast`]. Unlike those,
+    /// the tests that [`Settings::stops_after_timeout`] skips do get a result.
     fn run_in_parallel(
         &self,
         target: &str,
@@ -140,6 +164,7 @@ impl StageRunner<'_> {
 
         let next_index = AtomicUsize::new(0);
         let failed = AtomicBool::new(false);
+        let timed_out = AtomicBool::new(false);
         let run_next = || {
             let index = next_index.fetch_add(1, Ordering::Relaxed);
             let job = jobs.get(index)?;
@@ -147,9 +172,16 @@ impl StageRunner<'_> {
             if skip_after_failure && failed.load(Ordering::Relaxed) {
                 return None;
             }
+            if self.settings.stops_after_timeout && timed_out.load(Ordering::Relaxed) {
+                return Some((index, Ok(skip_test(job.test, job.max))));
+            }
+
             let result = run(job);
-            let has_passed = matches!(&result, Ok(test) if test.verdict == Verdict::Passed);
-            failed.fetch_or(!job.is_star && !has_passed, Ordering::Relaxed);
+            if !job.is_star {
+                let verdict = result.as_ref().ok().map(|test| test.verdict);
+                failed.fetch_or(verdict != Some(Verdict::Passed), Ordering::Relaxed);
+                timed_out.fetch_or(verdict == Some(Verdict::Timeout), Ordering::Relaxed);
+            }
             Some((index, result))
         };
 
@@ -172,8 +204,10 @@ impl StageRunner<'_> {
                 let job = &jobs[index];
                 let others_pending = done.len() + 1 < jobs.len();
                 if let Ok(result) = &result
-                    && result.verdict == Verdict::Failed
-                    && job.test.kind == Kind::Judged
+                    && matches!(
+                        (result.verdict, job.test.kind),
+                        (Verdict::Timeout, _) | (Verdict::Failed, Kind::Judged)
+                    )
                     && !job.is_star
                     && others_pending
                     && let Some(announce) = announce.take()

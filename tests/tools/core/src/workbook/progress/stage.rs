@@ -119,6 +119,7 @@ impl StageProgress {
         match test.verdict {
             // The learner is in the middle of an edit, which says nothing about the test.
             Verdict::NotBuilt => {}
+            _ if test.was_skipped() => {}
             Verdict::Todo if !has_ever_passed => {}
             Verdict::Passed => {
                 self.red.remove(&test.name);
