@@ -127,11 +127,12 @@ pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
         })
 }
 
-/// Returns the lowest [`TestResult::task_index`] among the tests that didn't pass.
+/// Returns the lowest [`TestResult::task_index`] among the tests that didn't pass, other than
+/// skipped ones.
 pub fn open_task(result: &StageResult) -> Option<usize> {
     result
         .all()
-        .filter(|test| test.verdict != Verdict::Passed)
+        .filter(|test| test.verdict != Verdict::Passed && !test.was_skipped())
         .map(|test| test.task_index)
         .min()
 }
@@ -337,6 +338,30 @@ mod tests {
         assert!(short > complexity(&run(MAX_EVENTS, Vec::new())));
         let without_faults = |events| complexity(&run(events, Vec::new()));
         assert_eq!(without_faults(900), without_faults(200));
+    }
+
+    #[test]
+    fn a_skipped_test_of_an_earlier_task_does_not_hide_a_timeout() {
+        let blank = |verdict| TestResult::blank("", "", Points::default(), verdict, String::new());
+        let timeout = TestResult {
+            task_index: 1,
+            ..blank(Verdict::Timeout)
+        };
+        let skipped = TestResult {
+            untried: true,
+            ..blank(Verdict::Unknown)
+        };
+        let results = [StageResult {
+            stage: 1,
+            title: String::new(),
+            points: Points::default(),
+            max: Points::default(),
+            hints_used: 0,
+            tests: vec![timeout, skipped],
+            stars: Vec::new(),
+        }];
+        let (_, failure) = best_failure(&results).unwrap();
+        assert_eq!(failure.verdict, Verdict::Timeout);
     }
 
     #[test]

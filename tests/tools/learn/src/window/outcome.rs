@@ -61,8 +61,8 @@ impl Outcome {
 
     /// Returns the reason why no test ran, if the code breaks one of our rules.
     fn broken_rule(&self) -> Option<&str> {
-        let rejected = self.result.all().find(|test| test.untried)?;
-        Some(&rejected.message)
+        let is_rejected = |test: &&TestResult| test.untried && !test.was_skipped();
+        Some(&self.result.all().find(is_rejected)?.message)
     }
 
     fn is_all_todo(&self) -> bool {
