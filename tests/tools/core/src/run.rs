@@ -5,6 +5,7 @@
 
 pub mod channel;
 pub mod evidence;
+mod harness;
 pub mod output;
 pub mod regressions;
 pub mod settings;

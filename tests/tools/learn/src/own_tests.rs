@@ -52,7 +52,7 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         locates_fault: true,
         ..Settings::default()
     };
-    let names = testing::test_names(program, &package.dir, &never_cancel)?;
+    let names = testing::unignored_test_names(program, &package.dir, &never_cancel)?;
 
     let mut passed = built.left_out.is_empty();
     for name in names.iter().filter(|name| !is_graded(name)) {

@@ -8,6 +8,7 @@
 use crate::exec::capture::ProcessOutput;
 use crate::exec::process::{self, End, PANIC_EXIT_CODE, SIGKILL};
 use crate::protocol::{self, Record};
+use crate::run::harness;
 use crate::workbook::verdict::{Verdict, machine};
 use lab_base::error::Error;
 use lab_base::style;
@@ -69,7 +70,7 @@ pub fn judge(process: &ProcessOutput, record: Option<&Record>) -> (Verdict, Stri
         (End::Exited(code), Some(record)) => judge_record(record, code),
         // Rust's test harness prints this after a panic, but not if the code calls `exit(101)`.
         (End::Exited(PANIC_EXIT_CODE), None) if process.output.contains("test result: FAILED") => {
-            (Verdict::Panicked, panic_message(&process.output))
+            harness::judge_failure(&process.output)
         }
         (End::Exited(code), None) => (
             Verdict::EarlyExit,
@@ -133,6 +134,11 @@ fn judge_signal(signal: i32, output: &str) -> (Verdict, String) {
             "the stack overflowed: is there infinite recursion?".into(),
         );
     }
+    if output.contains(harness::ABORT_AFTER_PANIC)
+        && let Some(panic) = harness::fatal_panic(output)
+    {
+        return (Verdict::Panicked, panic.message.to_string());
+    }
     (
         Verdict::Crashed,
         format!("ended by signal {signal}{}", signal_suffix(signal)),
@@ -146,16 +152,6 @@ fn signal_suffix(signal: i32) -> &'static str {
         8 => " (arithmetic)",
         11 => " (segmentation fault)",
         _ => "",
-    }
-}
-
-fn panic_message(output: &str) -> String {
-    let mut lines = output
-        .lines()
-        .skip_while(|line| !line.contains("panicked at"));
-    match (lines.next(), lines.next()) {
-        (Some(_), Some(message)) => message.to_string(),
-        _ => "panicked outside of the test's checks".to_string(),
     }
 }
 

@@ -6,7 +6,7 @@ use crate::exec::process::End;
 use crate::exec::temporary::{self, PrivateDir};
 use crate::limits::Limits;
 use crate::protocol::Record;
-use crate::run::channel;
+use crate::run::{channel, harness};
 use crate::workbook::verdict::{Output, Verdict};
 use lab_base::error::Error;
 use lab_base::style;
@@ -163,12 +163,7 @@ impl Evidence {
         if let Some(record) = &self.record {
             return record.location.as_deref();
         }
-        let (_, location) = self
-            .process
-            .output
-            .lines()
-            .find_map(|line| line.split_once(" panicked at "))?;
-        Some(location.trim_end_matches(':'))
+        harness::fatal_panic(&self.process.output).map(|panic| panic.location)
     }
 
     /// Returns the process's output, made safe for a terminal and sorted by who wrote it.

@@ -4,6 +4,7 @@
 
 use crate::build::paths;
 use crate::protocol::{BACKTRACE, REMARK};
+use crate::run::harness::ABORT_AFTER_PANIC;
 use crate::workbook::verdict::Output;
 
 impl Output {
@@ -20,6 +21,9 @@ impl Output {
             } else if line == BACKTRACE {
                 let backtrace = std::iter::from_fn(|| lines.next_if(|next| next.starts_with(' ')));
                 output.frames = learners_frames(backtrace, lab);
+            } else if line == ABORT_AFTER_PANIC {
+                // The last backtrace is that of the abort, but we report the first panic.
+                output.frames.clear();
             } else if line.starts_with("thread '") && line.contains(" panicked at ") {
                 // Skip the first line of the panic's message, which is shown with the verdict.
                 lines.next();
@@ -42,8 +46,9 @@ impl Output {
 /// Returns the text between the harness's `test NAME ... ` and its `ok` or `FAILED`. If the process
 /// was killed before that, returns all the rest.
 fn without_harness<'t>(text: &'t str, test: &str) -> &'t str {
-    let opening = format!("test {test} ... ");
-    let text = text.split_once(&opening).map_or(text, |(_, rest)| rest);
+    let openings = ["", " - should panic"].map(|mode| format!("test {test}{mode} ... "));
+    let opening = openings.iter().find_map(|opening| text.split_once(opening));
+    let text = opening.map_or(text, |(_, rest)| rest);
     let ends = ["ok\n\ntest result: ", "FAILED\n\nfailures:\n"];
     let end = ends.iter().filter_map(|end| text.rfind(end)).max();
     &text[..end.unwrap_or(text.len())]
@@ -52,6 +57,7 @@ fn without_harness<'t>(text: &'t str, test: &str) -> &'t str {
 /// Returns true for a line from Rust's runtime about something that our message explains better.
 fn is_runtime_noise(line: &str) -> bool {
     line.starts_with("fatal runtime error: ")
+        || line == ABORT_AFTER_PANIC
         || line.starts_with("memory allocation of ")
         || (line.starts_with("note: ") && line.contains("`RUST_BACKTRACE="))
         || (line.starts_with("thread '") && line.ends_with(" has overflowed its stack"))

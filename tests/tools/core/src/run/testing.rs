@@ -20,7 +20,7 @@ use crate::limits::Limits;
 use crate::protocol::Record;
 use crate::run::evidence::{Evidence, TestProcess};
 pub use crate::run::settings::{Filter, Settings};
-use crate::run::trace;
+use crate::run::{channel, trace};
 use crate::workbook::manifest::{Kind, Lab, Stage, Test};
 use crate::workbook::points::Points;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
@@ -146,10 +146,9 @@ pub fn run_unit_tests(
         cancel,
     };
 
-    let ignored = list_tests(program, &["--ignored"], &package.dir, cancel)?;
     let mut results = Vec::new();
-    for name in test_names(program, &package.dir, cancel)?.difference(&ignored) {
-        let mut result = runner.run_ungraded(program, &Test::own(name))?;
+    for name in unignored_test_names(program, &package.dir, cancel)? {
+        let mut result = runner.run_ungraded(program, &Test::own(&name))?;
         // `cargo lab replay` can't find a library's unit tests.
         result.replay = None;
         results.push(result);
@@ -223,6 +222,8 @@ impl StageRunner<'_> {
         }
         if let Some(record) = evidence.record {
             copy_record(record, &mut result);
+        } else if matches!(verdict, Verdict::Failed | Verdict::Panicked) {
+            result.location = evidence.location().map(channel::sanitize_message);
         }
         self.adapt_to_hunt(&mut result);
         Ok(result)
@@ -327,6 +328,17 @@ pub fn test_names(
     cancel: &AtomicBool,
 ) -> Result<BTreeSet<String>, Error> {
     list_tests(program, &[], dir, cancel)
+}
+
+/// Returns the names of the tests that a plain `cargo test` runs, which leaves out those with
+/// `#[ignore]`.
+pub fn unignored_test_names(
+    program: &Path,
+    dir: &Path,
+    cancel: &AtomicBool,
+) -> Result<BTreeSet<String>, Error> {
+    let ignored = list_tests(program, &["--ignored"], dir, cancel)?;
+    Ok(&test_names(program, dir, cancel)? - &ignored)
 }
 
 fn list_tests(

@@ -1,0 +1,63 @@
+//! Reads why a test failed from what Rust printed, for a test that didn't leave a record. That's a
+//! plain `#[test]`, or any test that aborted.
+//!
+//! The code under test can print the same text, so this must never decide whether a test passed.
+
+use crate::workbook::verdict::Verdict;
+
+/// What Rust prints last if a `Drop` panics while an earlier panic is unwinding.
+pub(super) const ABORT_AFTER_PANIC: &str = "thread caused non-unwinding panic. aborting.";
+
+/// A panic as Rust prints it:
+///
+/// ```text
+/// thread 'adds' (7) panicked at src/lib.rs:9:5:
+/// assertion `left == right` failed
+/// ```
+pub(super) struct Panic<'o> {
+    thread: &'o str,
+    pub(super) location: &'o str,
+    /// Only the first line.
+    pub(super) message: &'o str,
+}
+
+/// Returns the panic that made the test fail.
+pub(super) fn fatal_panic(output: &str) -> Option<Panic<'_>> {
+    let lines = output.lines().zip(output.lines().skip(1));
+    let mut panics = lines.filter_map(|(line, message)| {
+        let (thread, location) = line.split_once(" panicked at ")?;
+        Some(Panic {
+            thread,
+            location: location.trim_end_matches(':'),
+            message,
+        })
+    });
+    let first = panics.next()?;
+    if output.contains(ABORT_AFTER_PANIC) {
+        return Some(first);
+    }
+
+    // If a thread panics again, it has caught its earlier panic. Another thread's later panic is
+    // usually only the `unwrap` after a `join`.
+    let last = panics.filter(|later| later.thread == first.thread).last();
+    Some(last.unwrap_or(first))
+}
+
+/// Returns the verdict and the reason for a test that the harness reported as failed.
+pub(super) fn judge_failure(output: &str) -> (Verdict, String) {
+    if let Some(note) = should_panic_note(output) {
+        (Verdict::Failed, note.to_string())
+    } else if let Some(panic) = fatal_panic(output) {
+        (Verdict::Panicked, panic.message.to_string())
+    } else {
+        // The harness prints the error itself as a part of the test's output.
+        (Verdict::Failed, "the test returned an error".to_string())
+    }
+}
+
+/// Returns the harness's reason why a test with `#[should_panic]` failed.
+fn should_panic_note(output: &str) -> Option<&str> {
+    let (_, rest) = output.rsplit_once(" stdout ----\nnote: ")?;
+    let (note, _) = rest.rsplit_once("\nfailures:\n")?;
+    Some(note.trim_end())
+}
