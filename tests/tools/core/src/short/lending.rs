@@ -10,7 +10,7 @@ use crate::text::remarks::without_remarks;
 use lab_base::portable::slashed;
 use lab_source::file_list;
 use lab_source::markers;
-use lab_source::rust_text::{code_only, comments, words};
+use lab_source::rust_text::{code_only, comments, tokens, words};
 use lab_source::skeleton::{self, Sources, Task};
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -79,7 +79,8 @@ pub fn untouched(sources: &Sources) -> Vec<String> {
 }
 
 /// Fills in every untouched task that isn't in `own`, and returns the files that changed. Code that
-/// we lent earlier is brought up to date, unless the learner has edited it.
+/// we lent earlier is brought up to date, unless the learner has edited it. Our code needs our names
+/// for the parameters, so it brings them along.
 ///
 /// A task in `own` may have been lent by a release that had different steps. If so, it's handed
 /// over to the learner.
@@ -106,12 +107,13 @@ pub fn lend(sources: &Sources, originals: &Originals<'_>, own: &[String]) -> Sou
             }
 
             let (Some(starter), Some(solved)) = (
-                matching_body(skeleton, text, task),
-                matching_body(&reference, text, task),
+                matching_task(skeleton, text, task),
+                matching_task(&reference, text, task),
             ) else {
                 continue;
             };
-            let ours = lent_code(solved);
+            let starter = &skeleton[body_range(&starter)];
+            let ours = lent_code(&reference[body_range(&solved)]);
             let needs_our_code = match marks(body).next() {
                 Some(mark) => mark.matches(body) && !mark.matches(&ours),
                 None => words(body) == words(starter),
@@ -120,6 +122,12 @@ pub fn lend(sources: &Sources, originals: &Originals<'_>, own: &[String]) -> Sou
                 let mut lines = vec![format!("{MARK}{} ({})", task.label, hash(&ours))];
                 lines.extend(learner_comments(body, starter));
                 updated.replace_range(range, &with_first_lines(&ours, &lines, text));
+
+                let our_patterns = Signature::new(&reference, &solved).patterns;
+                let your_patterns = Signature::new(text, task).patterns;
+                for (yours, ours) in your_patterns.into_iter().zip(our_patterns).rev() {
+                    updated.replace_range(yours, &reference[ours]);
+                }
             }
         }
 
@@ -183,21 +191,74 @@ fn body_range(task: &Task) -> Range<usize> {
     start..end
 }
 
-/// Finds the function in `other` that corresponds to `task` in `text`, and returns its body. The
-/// signatures have to match, because our body uses our parameter names.
-fn matching_body<'o>(other: &'o str, text: &str, task: &Task) -> Option<&'o str> {
-    fn signature<'t>(text: &'t str, task: &Task) -> Vec<&'t str> {
-        let before = &text[..body_range(task).start];
-        let mut words = words(&before[before.rfind("fn ").unwrap_or_default()..]);
-        words.retain(|word| *word != ",");
-        words
-    }
+/// Finds the function in `other` that has the same label, name and types as `task` in `text`.
+fn matching_task(other: &str, text: &str, task: &Task) -> Option<Task> {
+    let wanted = Signature::new(text, task).rest;
+    skeleton::tasks(other).ok()?.into_iter().find(|candidate| {
+        candidate.label == task.label && Signature::new(other, candidate).rest == wanted
+    })
+}
 
-    let tasks = skeleton::tasks(other).ok()?;
-    let matching = tasks.iter().find(|candidate| {
-        candidate.label == task.label && signature(other, candidate) == signature(text, task)
-    })?;
-    Some(&other[body_range(matching)])
+/// A function's signature, split into what only its body depends on and what its callers do.
+struct Signature<'t> {
+    /// The byte range of each parameter's pattern, such as `mut count`. A receiver doesn't have one.
+    patterns: Vec<Range<usize>>,
+    /// The other tokens from `fn` on, without commas, which rustfmt adds and removes.
+    rest: Vec<&'t str>,
+}
+
+impl<'t> Signature<'t> {
+    fn new(text: &'t str, task: &Task) -> Signature<'t> {
+        let before = &text[..body_range(task).start];
+        let start = code_only(before).rfind("fn ").unwrap_or_default();
+        let mut tokens = tokens(before);
+        tokens.retain(|token| token.start >= start);
+
+        let patterns: Vec<Range<usize>> = parameters(text, &tokens)
+            .into_iter()
+            .filter_map(|parameter| {
+                let colon = parameter
+                    .iter()
+                    .position(|token| &text[token.clone()] == ":")?;
+                Some(parameter[0].start..parameter[..colon].last()?.end)
+            })
+            .collect();
+        let rest = tokens
+            .into_iter()
+            .filter(|token| !patterns.iter().any(|range| range.contains(&token.start)))
+            .map(|token| &text[token])
+            .filter(|word| *word != ",")
+            .collect();
+        Signature { patterns, rest }
+    }
+}
+
+/// Returns the tokens of each parameter, given the `tokens` of a signature in `text`.
+fn parameters<'t>(text: &str, tokens: &'t [Range<usize>]) -> Vec<&'t [Range<usize>]> {
+    let mut parameters = Vec::new();
+    let mut depth = 0;
+    let mut start = None;
+    for (index, token) in tokens.iter().enumerate() {
+        let word = &text[token.clone()];
+        match (word, depth, start) {
+            ("(", 0, None) => start = Some(index + 1),
+            ("," | ")", 1, Some(first)) => {
+                parameters.push(&tokens[first..index]);
+                if word == ")" {
+                    break;
+                }
+                start = Some(index + 1);
+            }
+            _ => {}
+        }
+        match word {
+            "(" | "[" | "{" | "<" => depth += 1,
+            // The `>` in `->` doesn't close anything.
+            ")" | "]" | "}" | ">" if !text[..token.end].ends_with("->") => depth -= 1,
+            _ => {}
+        }
+    }
+    parameters
 }
 
 /// Returns the body of each function that belongs to `task`.

@@ -119,8 +119,40 @@ fn nothing_is_lent_in_the_challenges() {
 fn a_task_that_the_learner_has_begun_is_not_lent() {
     let begun = skeleton().replace("todo!(\"task 1.1\")", "let _ = left; todo!(\"task 1.1\")");
     assert_eq!(lent_from(REFERENCE, &begun), begun);
-    let renamed = skeleton().replace("left: u8", "first: u8");
-    assert_eq!(lent_from(REFERENCE, &renamed), renamed);
+    let retyped = skeleton().replace("left: u8", "left: u16");
+    assert_eq!(lent_from(REFERENCE, &retyped), retyped);
+}
+
+#[test]
+fn lent_code_brings_its_own_parameter_names() {
+    for pattern in ["first", "mut left", "_left", "_"] {
+        let edited = skeleton().replace("left: u8", &format!("{pattern}: u8"));
+        assert_eq!(lent_from(REFERENCE, &edited), lent(), "{pattern}");
+    }
+
+    let signature = "<F: Fn(u8) -> u8, T>(&self, (a, b): (u8, a::B), f: Map<F, T>, left: u8";
+    let reference = REFERENCE.replace("(left: u8", signature);
+    let skeleton = skeleton().replace("(left: u8", signature);
+    let edited = skeleton.replace("(a, b):", "pair:").replace(" f:", " _f:");
+    let lend_to = |learner: &str| {
+        let originals = Originals {
+            skeleton: &file(&skeleton),
+            reference: &file(&reference),
+        };
+        lend(&file(learner), &originals, &[])
+    };
+    assert_eq!(lend_to(&edited), lend_to(&skeleton));
+}
+
+#[test]
+fn attributes_visibility_and_line_breaks_survive_lending() {
+    let edit = |text: String| {
+        let signature =
+            "#[inline]\npub(crate) fn add(\n    left: u8, // A fn of mine.\n    right: u8,\n)";
+        text.replace("fn add(left: u8, right: u8)", signature)
+    };
+    assert_eq!(lent_from(REFERENCE, &edit(skeleton())), edit(lent()));
+    assert_eq!(taken_back(&edit(lent())), Ok(edit(skeleton())));
 }
 
 #[test]
