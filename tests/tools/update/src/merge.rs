@@ -1,14 +1,15 @@
 //! A three-way merge for a lab's source file that both the learner and the new release have
 //! changed.
 //!
-//! The body of a task that the learner has worked on is always kept as it is. The rest is merged
+//! The body of a task that the learner has worked on is always kept as it is. So are its
+//! attributes, visibility and signature, unless the release changed them too. The rest is merged
 //! line by line. If both sides changed the same lines, it's only a conflict if they both changed
 //! the code there, because releases rewrite comments and learners add notes.
 
 use crate::declarations;
 use diffy::{ConflictStyle, IncompleteHunkStyle, MergeOptions};
 use lab_core::text::function_path;
-use lab_source::rust_text::{next_body, tokens, words};
+use lab_source::rust_text::{code_only, comments, next_body, tokens};
 use lab_source::skeleton;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -25,28 +26,34 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
     let [base, yours, new] = [base, yours, new].map(|text| text.replace("\r\n", "\n"));
 
     // Set the learner's solutions aside, so that the line merge sees the tasks as untouched.
-    let your_bodies = function_bodies(&yours);
+    let [base_parts, your_parts, new_parts] = [&base, &yours, &new].map(|text| parts(text));
+    let tasks = task_bodies(&base);
     let mut solutions = Vec::new();
     let mut resets = Vec::new();
-    for (function, base_body) in task_bodies(&base) {
-        let unsolved = &base[base_body];
-        if let Some(body) = your_bodies.get(&function)
-            && yours[body.clone()] != *unsolved
+    for (key @ (function, part), base_range) in &base_parts {
+        let unsolved = &base[base_range.clone()];
+        let is_same_in_release = new_parts
+            .get(key)
+            .is_some_and(|range| code(&new[range.clone()]) == code(unsolved));
+        if tasks.contains_key(function)
+            && (*part == Part::Body || is_same_in_release)
+            && let Some(range) = your_parts.get(key)
+            && yours[range.clone()] != *unsolved
         {
-            solutions.push((function, &yours[body.clone()]));
-            resets.push((body.clone(), unsolved));
+            solutions.push((key, &yours[range.clone()]));
+            resets.push((range.clone(), unsolved));
         }
     }
     let merged = merge_lines(&base, &replace_ranges(&yours, resets), &new)?;
 
-    let merged_bodies = function_bodies(&merged);
+    let merged_parts = parts(&merged);
     let mut restores = Vec::new();
-    for (function, solution) in solutions {
+    for (key @ (function, _), solution) in solutions {
         // If the release renamed or removed the function, the solution has nowhere to go.
-        let body = merged_bodies
-            .get(&function)
+        let range = merged_parts
+            .get(key)
             .ok_or_else(|| Conflict(format!("fn {}", function.path)))?;
-        restores.push((body.clone(), solution));
+        restores.push((range.clone(), solution));
     }
     let merged = replace_ranges(&merged, restores);
 
@@ -58,7 +65,7 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
 }
 
 /// Identifies a function across the versions of a file.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FunctionId {
     /// For example, `Table::grant`.
     pub path: String,
@@ -66,10 +73,37 @@ pub struct FunctionId {
     index: usize,
 }
 
+/// The parts of a function that we merge separately, in the order of the source.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Part {
+    /// What's between the doc comment and `fn`, such as `#[inline] pub`. It can be empty.
+    Modifiers,
+    Signature,
+    Body,
+}
+
 /// Returns the byte range of each function's body.
 pub fn function_bodies(text: &str) -> BTreeMap<FunctionId, Range<usize>> {
+    parts(text)
+        .into_iter()
+        .filter_map(|((function, part), range)| (part == Part::Body).then_some((function, range)))
+        .collect()
+}
+
+/// Returns the byte range of each part of each function that has a body.
+fn parts(text: &str) -> BTreeMap<(FunctionId, Part), Range<usize>> {
+    let code = code_only(text);
+    let docs = comments(text).filter(|comment| text[comment.start..].starts_with("///"));
+    let doc_ends: Vec<usize> = docs.map(|comment| comment.end).collect();
+    let modifiers_before = |keyword: usize| {
+        let previous_item = code[..keyword].rfind(['{', '}', ';']).map(|end| end + 1);
+        let doc = doc_ends.iter().copied().rfind(|end| *end <= keyword);
+        let start = previous_item.max(doc).unwrap_or_default();
+        keyword - text[start..keyword].trim_start().len()..keyword
+    };
+
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
-    let mut bodies = BTreeMap::new();
+    let mut parts = BTreeMap::new();
     for (path, range) in function_path::all(text) {
         let count = seen.entry(path.clone()).or_default();
         let function = FunctionId {
@@ -80,10 +114,13 @@ pub fn function_bodies(text: &str) -> BTreeMap<FunctionId, Range<usize>> {
         if let Some((start, end)) = next_body(text, range.start)
             && end <= range.end
         {
-            bodies.insert(function, start..end);
+            let modifiers = modifiers_before(range.start);
+            parts.insert((function.clone(), Part::Modifiers), modifiers);
+            parts.insert((function.clone(), Part::Signature), range.start..start);
+            parts.insert((function, Part::Body), start..end);
         }
     }
-    bodies
+    parts
 }
 
 /// Returns the byte range of each task's body in the skeleton `base`.
@@ -149,9 +186,9 @@ fn resolve_conflicts(marked: &str, marker_len: usize) -> Result<String, Conflict
 
 /// Resolves one conflict by comparing the three versions without their comments and whitespace.
 fn resolve([yours, base, new]: &[String; 3]) -> Result<String, Conflict> {
-    let your_code = words(yours);
-    let base_code = words(base);
-    let new_code = words(new);
+    let your_code = code(yours);
+    let base_code = code(base);
+    let new_code = code(new);
     if new_code == base_code || new_code == your_code {
         // The release only changed comments, or made the same change as the learner.
         return Ok(yours.clone());
@@ -167,6 +204,20 @@ fn resolve([yours, base, new]: &[String; 3]) -> Result<String, Conflict> {
     let your_line = yours.lines().find(|line| !base.contains(line.trim()));
     let your_line = your_line.or(yours.lines().next()).unwrap_or_default();
     Err(Conflict(your_line.trim().to_string()))
+}
+
+/// Returns the tokens of `text`, without the comma that rustfmt adds when it gives each parameter a
+/// line of its own.
+fn code(text: &str) -> Vec<&str> {
+    let mut code = Vec::new();
+    for token in tokens(text) {
+        let (word, after) = text[token.start..].split_at(token.len());
+        let is_last_on_line = after.starts_with('\n');
+        if !(word == "," && is_last_on_line && after.trim_start().starts_with(')')) {
+            code.push(word);
+        }
+    }
+    code
 }
 
 /// Returns the comments that the learner added, one per line. Doc comments become plain comments,
@@ -262,6 +313,32 @@ fn given(limit: u8) -> u8 {
         );
         let expected = edited(&new, &[("todo!(\"task 1.3\")", "drop(name)")]);
         assert_eq!(merge(BASE, &yours, &new).unwrap(), expected);
+    }
+
+    #[test]
+    fn a_renumbered_task_keeps_its_edited_signature() {
+        let renumbered = [("Task 1.1", "Task 1.3"), ("task 1.1", "task 1.3")];
+        for edit in [
+            ("now: u64", "time: u64"),
+            ("now: u64", "mut now: u64"),
+            ("now: u64", "_now: u64"),
+            ("now: u64", "\n    now: u64,\n"),
+            ("pub fn grant", "#[inline]\npub fn grant"),
+            ("pub fn grant", "pub(crate) fn grant"),
+            ("pub fn grant", "fn grant"),
+        ] {
+            let yours = edited(BASE, &[edit]);
+            let merged = merge(BASE, &yours, &edited(BASE, &renumbered));
+            assert_eq!(merged, Ok(edited(&yours, &renumbered)));
+        }
+    }
+
+    #[test]
+    fn a_new_signature_merges_with_an_attribute_and_with_line_breaks() {
+        let attribute = ("pub fn grant", "#[inline]\npub(crate) fn grant");
+        let yours = edited(BASE, &[attribute, ("now: u64", "\n    now: u64,\n")]);
+        let new = edited(BASE, &[("now: u64", "now: u128")]);
+        assert_eq!(merge(BASE, &yours, &new), Ok(edited(&new, &[attribute])));
     }
 
     #[test]
