@@ -1,5 +1,6 @@
 //! The commands, run as a user runs them, on copies of a small workbook (`fixtures`). They are one program, which links once.
 
+mod accidents;
 mod after_green;
 mod between_releases;
 mod chapters;
