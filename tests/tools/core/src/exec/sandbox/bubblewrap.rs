@@ -55,13 +55,14 @@ pub fn linker_dirs() -> Vec<PathBuf> {
         .output();
     // Without `cc`, the user has configured another linker, or the first build will say so.
     output.map_or(Vec::new(), |output| {
-        gcc_dirs(&String::from_utf8_lossy(&output.stdout))
+        gcc_dirs(&String::from_utf8_lossy(&output.stdout), env::home_dir().as_deref())
     })
 }
 
-/// Finds GCC's directories in a line such as `install: PREFIX/lib/gcc/TARGET/16.2.0/`. We don't
-/// return the prefix itself, because that could be the instructor's home directory.
-fn gcc_dirs(search_dirs: &str) -> Vec<PathBuf> {
+/// Finds GCC's directories in a line such as `install: PREFIX/lib/gcc/TARGET/16.2.0/`. We never
+/// return the prefix itself. If that's the instructor's `home` or its `.local`, their own scripts
+/// are next to GCC's programs, so we only return what clearly belongs to GCC.
+fn gcc_dirs(search_dirs: &str, home: Option<&Path>) -> Vec<PathBuf> {
     let install = search_dirs
         .lines()
         .find_map(|line| line.strip_prefix("install: ")?.rsplit_once("/lib/gcc/"));
@@ -71,11 +72,26 @@ fn gcc_dirs(search_dirs: &str) -> Vec<PathBuf> {
 
     let prefix = Path::new(prefix.trim_end_matches("/bin/.."));
     let target = rest.split('/').take(1).filter(|target| !target.is_empty());
-    ["bin", "lib", "libexec"]
-        .into_iter()
+    let is_personal = home.is_some_and(|home| {
+        let dirs = [home.to_path_buf(), home.join(".local")];
+        dirs.iter().any(|dir| is_same_dir(dir, prefix))
+    });
+    let paths: &[&str] = if is_personal {
+        &["bin/cc", "bin/gcc", "lib/gcc", "libexec/gcc"]
+    } else {
+        &["bin", "lib", "libexec"]
+    };
+    paths
+        .iter()
+        .copied()
         .chain(target)
         .map(|dir| prefix.join(dir))
         .collect()
+}
+
+fn is_same_dir(a: &Path, b: &Path) -> bool {
+    let resolve = |dir: &Path| dir.canonicalize().unwrap_or_else(|_| dir.into());
+    resolve(a) == resolve(b)
 }
 
 fn base_command(bwrap: &Path) -> Command {
@@ -139,9 +155,22 @@ mod tests {
 
     #[test]
     fn the_compiler_gets_gccs_directories_but_not_their_parent() {
-        let dirs = gcc_dirs("install: /home/ann/bin/../lib/gcc/x86_64-linux/16.2.0/\nprograms: =/");
+        let dirs = gcc_dirs(&search_dirs("/opt/gcc"), Some(Path::new("/home/ann")));
         let expected = ["bin", "lib", "libexec", "x86_64-linux"];
-        assert_eq!(dirs, expected.map(|dir| Path::new("/home/ann").join(dir)));
-        assert!(gcc_dirs("programs: =/usr/bin\nlibraries: =/usr/lib/gcc/a").is_empty());
+        assert_eq!(dirs, expected.map(|dir| Path::new("/opt/gcc").join(dir)));
+        assert!(gcc_dirs("programs: =/usr/bin\nlibraries: =/usr/lib/gcc/a", None).is_empty());
+    }
+
+    #[test]
+    fn a_gcc_in_the_home_directory_does_not_bring_its_neighbors() {
+        for prefix in ["/home/ann", "/home/ann/.local"] {
+            let dirs = gcc_dirs(&search_dirs(prefix), Some(Path::new("/home/ann")));
+            let expected = ["bin/cc", "bin/gcc", "lib/gcc", "libexec/gcc", "x86_64-linux"];
+            assert_eq!(dirs, expected.map(|dir| Path::new(prefix).join(dir)));
+        }
+    }
+
+    fn search_dirs(prefix: &str) -> String {
+        format!("install: {prefix}/bin/../lib/gcc/x86_64-linux/16.2.0/\nprograms: =/")
     }
 }
