@@ -245,9 +245,14 @@ fn a_course_moves_on_from_a_rust_that_is_too_old() {
     copy.write(PIN, &pin_of("1.95.0"));
     copy.commit("Release");
     lab_with(&copy, "1.95.0", GRADE).ends_with(0);
+    let advice = "Move your course to 1.100.0 or later";
+    lab_with(&copy, "1.100.1", GRADE).ends_with(3).has(advice);
+    lab_with(&copy, "1.100.1", "course handout ../rust_outgrown_out toy")
+        .ends_with(2)
+        .has(advice);
+
     fs::remove_file(copy.path(PIN)).unwrap();
     copy.commit("Remove the pin");
-
     let (handout, _) = hand_out(&copy, "1.100.1", "rust_outgrown_out");
     assert_pins(&handout, "1.100.1");
 }

@@ -46,6 +46,14 @@ pub fn command(root: &Path, text: &str) -> Result<(), Error> {
 /// version that the course used before, or else the one that's running.
 pub fn ensure_pin(root: &Path) -> Result<Pin, Error> {
     if let Some(pin) = Pin::read(root)? {
+        if let Some(version) = pin.version().filter(pin::is_too_old) {
+            return Err(Error::Usage(format!(
+                "{} names Rust {version}, with which your students couldn't compile this \
+                 workbook. {}",
+                pin.file,
+                upgrade_advice()
+            )));
+        }
         note_if_unversioned(&pin);
         return Ok(pin);
     }
@@ -85,11 +93,12 @@ pub fn check(root: &Path, earlier: Option<&Course>, options: &Grade) -> Result<(
         let Some(version) = pin.version() else {
             return Ok(());
         };
-        (
-            version,
-            format!("{} names", pin.file),
-            override_advice().into(),
-        )
+        let fix = if pin::is_too_old(&version) {
+            upgrade_advice()
+        } else {
+            override_advice().into()
+        };
+        (version, format!("{} names", pin.file), fix)
     } else if let Some(Choice { version, reason }) = earlier_version(root, earlier) {
         let fix = format!("Run `cargo lab course rust {version}` to record that version");
         (version, reason, fix)
@@ -126,6 +135,10 @@ pub fn check(root: &Path, earlier: Option<&Course>, options: &Grade) -> Result<(
     Err(Error::Environment(format!(
         "no student was graded, because {mismatch}"
     )))
+}
+
+fn upgrade_advice() -> String {
+    format!("Move your course to {MINIMUM_RUST}.0 or later with {HOW_TO_RECORD}")
 }
 
 /// Returns advice on how to make the pin take effect.
