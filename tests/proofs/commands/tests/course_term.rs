@@ -143,6 +143,18 @@ fn a_handout_from_a_newer_release_has_to_bring_every_lab() {
 }
 
 #[test]
+fn a_handout_with_another_simulator_has_to_bring_every_lab_too() {
+    let copy = Copy::of_the_workbook("term_pulled");
+    hand_out(&copy, "term_pulled_out", "toy");
+    copy.write("tests/sim/src/added.rs", "");
+
+    hand_out(&copy, "term_pulled_next", "nasty")
+        .lab("update ../term_pulled_out")
+        .ends_with(2)
+        .has("it doesn't have toy");
+}
+
+#[test]
 fn a_mistyped_command_option_or_assignment_gets_a_suggestion() {
     let copy = Copy::of_the_workbook("term_typos");
     copy.write("course.toml", COURSE);

@@ -23,6 +23,9 @@ use toml::Table;
 
 pub const CATALOGUE: &str = "tests/graded/catalogue.toml";
 
+/// The code that every lab's tests are compiled with.
+const SIMULATOR_DIRS: [&str; 2] = ["labs/node/src/", "tests/sim/src/"];
+
 /// What [`add`] kept from the earlier handouts.
 #[derive(Default)]
 pub struct Kept {
@@ -107,7 +110,17 @@ fn hunt_dirs_to_keep(
     Ok(dirs)
 }
 
+/// Returns true if `files` have the workbook's version and its simulator. The commits between two
+/// releases all have the same version.
 fn is_same_release(root: &Path, files: &Files) -> Result<bool, Error> {
+    let simulator = |mut hashes: Hashes| {
+        hashes.retain(|path, _| SIMULATOR_DIRS.iter().any(|dir| path.starts_with(dir)));
+        hashes
+    };
+    if simulator(checksums::listed(root)?) != simulator(file_list::hashes(files)) {
+        return Ok(false);
+    }
+
     let old = plan::read(root, "Cargo.toml")?.and_then(|bytes| Version::from_manifest(&bytes));
     let new = files.get("Cargo.toml");
     Ok(old == new.and_then(|file| Version::from_manifest(&file.bytes)))
