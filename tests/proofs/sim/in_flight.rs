@@ -131,7 +131,7 @@ fn a_message_in_flight_is_not_a_held_one() {
             order(run);
         });
         let message = played.failure.unwrap().violation.message;
-        assert!(message.starts_with("no such message"), "{message}");
+        assert!(message.contains("no such message"), "{message}");
     }
 }
 

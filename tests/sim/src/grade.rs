@@ -7,6 +7,7 @@
 mod failed;
 mod judged;
 mod kept;
+pub(crate) mod mismatch;
 mod review;
 mod verdict;
 
@@ -29,7 +30,8 @@ use crate::success::Tally;
 use crate::swarm::{Effort, Swarm, swarm};
 use crate::trace::Trace;
 use failed::Failed;
-use node::Node;
+use mismatch::describe_mismatch;
+use node::{Addr, Node};
 use review::Review;
 use sim_trace::protocol::{BACKTRACE, Cost, DEFAULT_SEEDS, Record, Verdict};
 use std::fmt::{Debug, Display};
@@ -54,6 +56,8 @@ pub struct Test {
     /// The lab that the test's scenarios belong to. Without a scenario, only `cargo lab` knows
     /// that.
     lab: Option<&'static str>,
+    /// The names that replace addresses in the message of a failure.
+    names: Vec<(Addr, String)>,
     /// The number of runs that [`Test::judge`] has made.
     judged_runs: u64,
     /// The figures passed to [`Test::cost`].
@@ -133,6 +137,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
         tally: Tally::default(),
         review: Review::default(),
         lab: None,
+        names: Vec::new(),
         judged_runs: 0,
         costs: Vec::new(),
         events: None,
@@ -196,12 +201,22 @@ impl Test {
     }
 
     /// Fails the test unless the two values are equal. The failure shows both of them.
+    ///
+    /// To label the values in a tuple, end the message with their names in parentheses, as in
+    /// `"the reply (term, granted)"`. That also works for a list or an `Option` of tuples.
     #[track_caller]
     pub fn check_eq<T: PartialEq + Debug>(&mut self, seen: T, wanted: T, message: impl Display) {
         self.checks += 1;
         if seen != wanted {
             self.fail(describe_mismatch(&message, &seen, &wanted));
         }
+    }
+
+    /// Names the nodes in the message of a failed check, for a test that drives them without a
+    /// scenario. A failed run uses its scenario's names instead.
+    #[doc(hidden)]
+    pub fn name_nodes(&mut self, names: Vec<(Addr, String)>) {
+        self.names = names;
     }
 
     /// Shows `text`, such as a chart, below the test result. `cargo lab` keeps it separate from
@@ -281,6 +296,7 @@ impl Test {
         match (played.value, played.failure) {
             (Some(()), None) => {}
             (_, Some(failure)) => {
+                self.names = scenario.names();
                 let mut failed = Failed::from_failure(&failure);
                 failed.location = failure
                     .panic
@@ -404,6 +420,7 @@ impl Test {
         }
 
         if let Some(shrunk) = found {
+            self.names = scenarios[(shrunk.seed % scenarios.len() as u64) as usize].names();
             self.fail_with_shrunk(scenario.lab, shrunk, trace.as_ref());
         }
         if let (Some(reason), None) = (vacuous, self.settings.seed) {
@@ -459,14 +476,6 @@ impl Test {
         self.failed.get_or_insert(failed);
         resume_unwind(Box::new(Ended))
     }
-}
-
-pub(crate) fn describe_mismatch(
-    message: &dyn Display,
-    seen: &dyn Debug,
-    wanted: &dyn Debug,
-) -> String {
-    format!("{message}: seen {seen:?}, wanted {wanted:?}")
 }
 
 /// Returns the `file:line` of the call in the graded test.

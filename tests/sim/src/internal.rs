@@ -7,6 +7,7 @@ pub use crate::check::Look;
 pub use crate::erased::Erased;
 pub use crate::fault::Aim;
 pub use crate::files::replace as replace_file;
+pub use crate::grade::mismatch::describe_texts as describe_mismatch;
 pub use crate::key::{mix, parse_keys, print_keys};
 pub use crate::panics::Panic;
 pub use crate::regress::read as read_regressions;

@@ -3,7 +3,7 @@
 
 mod clients;
 mod fields;
-mod names;
+pub(crate) mod names;
 mod recording;
 
 pub use clients::{Ask, Client, IsGood, Retired, Retries, Turn};

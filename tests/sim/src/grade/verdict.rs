@@ -5,6 +5,7 @@ use super::Test;
 use super::failed::Failed;
 use crate::key::{FaultKey, KIT_VERSION};
 use crate::panics::{self, Panic};
+use crate::scenario::names::name_remaining;
 use sim_trace::protocol::{Record, Verdict};
 
 /// The version of the [`Record`] format.
@@ -23,10 +24,15 @@ impl Test {
         stray: Option<Panic>,
         test_location: String,
     ) -> Record {
-        let result = match self.find_failure(panic, stray, test_location) {
+        let mut result = match self.find_failure(panic, stray, test_location) {
             Some(failed) => failed,
             None => Failed::new(Verdict::Passed, self.invariant, ""),
         };
+
+        // A panic's message is the learner's own text, so we leave it as it is.
+        if result.verdict == Verdict::Failed {
+            result.message = name_remaining(&self.names, &result.message);
+        }
 
         // A check of plain values isn't traced, so it has no events to replay.
         let can_replay = self.traced && !matches!(result.verdict, Verdict::Todo | Verdict::Passed);

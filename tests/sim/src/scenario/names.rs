@@ -1,4 +1,8 @@
 //! Replaces addresses with node names in text that a learner reads, such as a violation's message.
+//!
+//! That takes two passes. [`Scenario::with_names`] writes the message in a trace, where the
+//! debugger needs each node's address to appear once. [`name_remaining`] then finishes the message
+//! in a test's result.
 
 use super::Scenario;
 use node::{Addr, Node};
@@ -8,45 +12,75 @@ impl<N: Node> Scenario<N> {
     /// `client C (n3)` the first time, and `client C` after that. In a judge's report, it's just
     /// `client C` each time. An address right after a `(`, as in `Some(n3)`, is left alone.
     pub fn with_names(&self, text: &str) -> String {
-        let mut names = Vec::with_capacity(self.places.len());
-        for place in &self.places {
-            names.push((place.addr, place.name.as_str()));
-        }
-        replace_addresses(&names, text, self.internal.focused)
+        introduce(&self.names(), text, self.internal.focused)
+    }
+
+    pub(crate) fn names(&self) -> Vec<(Addr, String)> {
+        self.places
+            .iter()
+            .map(|place| (place.addr, place.name.clone()))
+            .collect()
     }
 }
 
-fn replace_addresses(names: &[(Addr, &str)], text: &str, only_names: bool) -> String {
+fn introduce(names: &[(Addr, String)], text: &str, only_names: bool) -> String {
     let mut is_introduced = vec![only_names; names.len()];
-    let mut out = String::with_capacity(text.len() + 32);
-    let mut rest = text;
-    while let Some(start) = rest.find('n') {
-        let digits = rest[start + 1..].bytes().take_while(u8::is_ascii_digit);
-        let end = start + 1 + digits.count();
-        let token = &rest[start..end];
-
-        // Leave the token alone if it's part of a longer word, or if it follows a parenthesis.
-        let is_boundary = |c: Option<char>| c.is_none_or(|c| !c.is_alphanumeric() && c != '_');
-        let before = rest[..start]
-            .chars()
-            .next_back()
-            .or(out.chars().next_back());
-        let is_standalone =
-            is_boundary(before) && before != Some('(') && is_boundary(rest[end..].chars().next());
-        let is_match = |(addr, name): &(Addr, &str)| addr.to_string() == token && *name != token;
-
-        out.push_str(&rest[..start]);
-        match names.iter().position(is_match) {
-            Some(index) if is_standalone => {
-                out.push_str(names[index].1);
-                if !std::mem::replace(&mut is_introduced[index], true) {
-                    out.push_str(&format!(" ({token})"));
-                }
-            }
-            _ => out.push_str(token),
+    replace_addresses(names, text, &mut |index, before| {
+        let (addr, name) = &names[index];
+        if before.ends_with('(') {
+            None
+        } else if std::mem::replace(&mut is_introduced[index], true) {
+            Some(name.clone())
+        } else {
+            Some(format!("{name} ({addr})"))
         }
-        rest = &rest[end..];
+    })
+}
+
+/// Replaces every address in `text` with its name, unless it already follows that name, as in
+/// `client C (n3)`.
+pub(crate) fn name_remaining(names: &[(Addr, String)], text: &str) -> String {
+    replace_addresses(names, text, &mut |index, before| {
+        let (_, name) = &names[index];
+        (!before.ends_with(&format!("{name} ("))).then(|| name.clone())
+    })
+}
+
+/// Calls `replacement` for each word that's an address in `names`, with the address's index and the
+/// output so far. The address stays if it returns `None`.
+fn replace_addresses(
+    names: &[(Addr, String)],
+    text: &str,
+    replacement: &mut dyn FnMut(usize, &str) -> Option<String>,
+) -> String {
+    let is_boundary = |c: char| !c.is_alphanumeric() && c != '_';
+    let mut out = String::with_capacity(text.len());
+    for piece in text.split_inclusive(is_boundary) {
+        let word = piece.trim_end_matches(is_boundary);
+        let is_match = |(addr, name): &(Addr, String)| {
+            word.starts_with('n') && addr.to_string() == word && name != word
+        };
+        let replaced = names
+            .iter()
+            .position(is_match)
+            .and_then(|index| replacement(index, &out));
+
+        out.push_str(replaced.as_deref().unwrap_or(word));
+        out.push_str(&piece[word.len()..]);
     }
-    out.push_str(rest);
     out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_second_pass_names_what_the_first_one_left() {
+        let names = [(Addr(1), "S1".to_string()), (Addr(2), "S2".to_string())];
+        let first = introduce(&names, "n1 has Some(n2), [(n1, n7)], in1 and n1", false);
+        assert_eq!(first, "S1 (n1) has Some(n2), [(n1, n7)], in1 and S1");
+        let second = name_remaining(&names, &first);
+        assert_eq!(second, "S1 (n1) has Some(S2), [(S1, n7)], in1 and S1");
+    }
 }

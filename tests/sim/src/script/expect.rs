@@ -2,7 +2,7 @@
 //! violation.
 
 use super::Script;
-use crate::grade::describe_mismatch;
+use crate::grade::mismatch::describe_mismatch;
 use node::Node;
 use std::fmt::{Debug, Display};
 
@@ -27,7 +27,8 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// Fails the script unless the two values are equal. The failure shows both of them.
+    /// Fails the script unless the two values are equal. The failure shows both of them, and can
+    /// label the values in a tuple as [`Test::check_eq`](crate::Test::check_eq) does.
     #[track_caller]
     pub fn expect_eq<T: PartialEq + Debug>(&mut self, seen: T, wanted: T, message: impl Display) {
         self.checks += 1;

@@ -8,6 +8,9 @@ use crate::time::micros;
 use node::{Addr, Node};
 use std::time::Duration;
 
+/// How many of a link's held messages a failure lists.
+const MAX_LISTED_MESSAGES: usize = 3;
+
 impl<N: Node> Script<N> {
     /// Holds back the messages that `from` sends to `to` from now on. Messages that are already in
     /// flight still arrive, so call this before the one that you want to catch is sent. While the
@@ -78,9 +81,27 @@ impl<N: Node> Script<N> {
 
     #[track_caller]
     fn fail_no_such_message(&mut self, from: Addr, to: Addr) {
+        let label = self.world.scenario().show.msg;
+        let mut labels: Vec<String> = self
+            .waiting()
+            .into_iter()
+            .filter(|(sender, receiver, _)| (*sender, *receiver) == (from, to))
+            .map(|(_, _, msg)| format!("`{}`", label(msg).text))
+            .collect();
+        if labels.len() > MAX_LISTED_MESSAGES {
+            let more = labels.len() - MAX_LISTED_MESSAGES;
+            labels.truncate(MAX_LISTED_MESSAGES);
+            labels.push(format!("and {more} more"));
+        }
+
+        let waiting = if labels.is_empty() {
+            "Nothing is waiting on that link".to_string()
+        } else {
+            format!("That link only has {}", labels.join(", "))
+        };
         self.fail(format!(
-            "no such message is waiting from {from} to {to}; these are: {:?}",
-            self.waiting()
+            "the test expects a particular message here, but no such message is waiting from \
+             {from} to {to}. {waiting}"
         ));
     }
 
