@@ -409,9 +409,7 @@ fn a_rejected_command_with_noreply_gets_no_reply() {
             t.check_eq(
                 silent,
                 Some((true, true)),
-                format!(
-                    "whether {line:?} is rejected (the limit is {LONGEST} bytes per value), and whether it has noreply"
-                ),
+                format!("{line:?}, with a limit of {LONGEST} bytes per value (rejected, noreply)"),
             );
         }
     });

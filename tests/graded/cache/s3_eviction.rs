@@ -61,7 +61,8 @@ fn a_slot_can_be_removed_from_anywhere_in_its_queue() {
                 left.retain(|slot| slot != gone);
                 let back: Vec<usize> = left.iter().rev().copied().collect();
                 let text = format!(
-                    "slots 0 to 3 were added, then removed in the order {order:?} up to {gone}: the slots oldest first, the slots newest first, and the length"
+                    "slots 0 to 3 were added, then removed in the order {order:?} up to {gone}: \
+                     the queue (oldest first, newest first, length)"
                 );
                 t.check_eq(look(&queue, &links), (left.clone(), back, left.len()), text);
             }
@@ -69,7 +70,8 @@ fn a_slot_can_be_removed_from_anywhere_in_its_queue() {
             t.check_eq(
                 look(&other, &links),
                 same,
-                "another queue that shares the table and shouldn't have changed",
+                "another queue that shares the table and shouldn't have changed (oldest first, \
+                 newest first, length)",
             );
             queue.push(&mut links, Slot::new(9));
             t.check_eq(queue.newest(), Some(Slot::new(9)), "the newest slot after 9 was added");
@@ -375,7 +377,8 @@ fn a_new_item_evicts_as_many_items_as_it_needs() {
                 store.stats().evictions > 0
             });
             let text = format!(
-                "whether a store of {memory} bytes filled up, and how many items were evicted for the first one that didn't fit"
+                "a store of {memory} bytes, after the first item that didn't fit (filled up, \
+                 evictions)"
             );
             t.check_eq((first.is_some(), store.stats().evictions), (true, 1), text);
         }

@@ -12,7 +12,7 @@ fn theater() -> Theater {
 
 #[test]
 pub fn orders_are_charged_or_refused() {
-    grade("H-I1", |t| {
+    grade("H-I1 ChargedOnce", |t| {
         theater().script(t, |run| {
             expect(run, shop(1), &pay("ann-1", 25), Answer::Done);
             // The same buyer and the same amount, but another order.
@@ -25,7 +25,7 @@ pub fn orders_are_charged_or_refused() {
 
 #[test]
 pub fn a_repeated_order_is_charged_once() {
-    grade("H-I1", |t| {
+    grade("H-I1 ChargedOnce", |t| {
         theater().script(t, |run| {
             // The first charge empties Pat's wallet.
             for order in [pay("ann-1", 25), pay("pat-1", 10)] {
@@ -58,7 +58,7 @@ fn repeat_after_many_orders(run: &mut Run) {
 
 #[test]
 pub fn a_failed_order_stays_failed() {
-    grade("H-I1", |t| {
+    grade("H-I1 ChargedOnce", |t| {
         theater().script(t, |run| {
             let order = pay("pat-1", 25);
             expect(run, shop(1), &order, Answer::Failed);
@@ -130,7 +130,7 @@ fn pay_at_every_call(t: &mut Test, faults: &[impl Into<Trap> + Copy]) {
 
 #[test]
 pub fn a_payment_survives_a_fault_at_every_call() {
-    grade("H-I1", |t| {
+    grade("H-I1 ChargedOnce", |t| {
         for (buyer, impatient) in [("ann", false), ("pat", false), ("ann", true), ("pat", true)] {
             theater().at_every_call(t, &call_faults(ms(1_000)), |run, trap| {
                 pay_and_repeat(run, trap, buyer, impatient, true);
@@ -146,7 +146,7 @@ pub fn a_payment_survives_a_fault_at_every_call() {
 
 #[test]
 pub fn a_ledger_outage_isnt_mistaken_for_a_failed_order() {
-    grade("H-I1", |t| {
+    grade("H-I1 ChargedOnce", |t| {
         theater().script(t, |run| {
             let orders = [pay("ann-1", 25), pay("bob-1", 25), pay("cy-1", 25)];
             // Ann is charged before the outage. Bob's answer is lost when it begins.
@@ -179,13 +179,13 @@ pub fn a_ledger_outage_isnt_mistaken_for_a_failed_order() {
 
 #[test]
 pub fn payments_survive_random_faults() {
-    grade("H-I1", |t| theater().swarm(t, &[Wish::Pay], ms(3_000), 48));
+    grade("H-I1 ChargedOnce", |t| theater().swarm(t, &[Wish::Pay], ms(3_000), 48));
 }
 
 /// This test already passes before `cancel` is written.
 #[test]
 pub fn a_new_order_is_charged() {
-    grade("H-I1", |t| {
+    grade("H-I1 ChargedOnce", |t| {
         theater().script(t, |run| {
             expect(run, shop(1), &pay("ann-1", 25), Answer::Done);
         });

@@ -32,7 +32,7 @@ fn expect_sold(run: &mut Run, show: &str, sales: &[(usize, &str)]) {
 
 #[test]
 pub fn seats_are_sold_and_shown() {
-    grade("H-I3", |t| {
+    grade("H-I3 OneBuyer", |t| {
         theater().script(t, |run| {
             expect_sold(run, HAMLET, &[]);
             expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
@@ -49,7 +49,7 @@ pub fn seats_are_sold_and_shown() {
 
 #[test]
 pub fn one_of_two_buyers_gets_the_seat() {
-    grade("H-I3", |t| {
+    grade("H-I3 OneBuyer", |t| {
         // The second order comes from a rival, or from the same buyer.
         for (rival, door) in [("bob", 2), ("bob", 1), ("ann", 2)] {
             theater().script(t, |run| {
@@ -72,7 +72,7 @@ pub fn one_of_two_buyers_gets_the_seat() {
 
 #[test]
 pub fn orders_for_different_seats_all_succeed() {
-    grade("H-I3", |t| {
+    grade("H-I3 OneBuyer", |t| {
         theater().script(t, |run| {
             let orders = ["ann-1", "bob-1", "cy-1", "dan-1", "ann-2", "bob-2"];
             let doors = [shop(1), shop(2)].into_iter().cycle();
@@ -209,7 +209,7 @@ fn look_after_a_crash(run: &mut Run, trap: Trap) {
 
 #[test]
 pub fn a_sale_survives_a_fault_at_every_call() {
-    grade("H-I4", |t| {
+    grade("H-I4 PaidSeat", |t| {
         for impatient in [false, true] {
             let play = |run: &mut Run, trap| compete(run, trap, "ann", impatient, ms(20));
             theater().at_every_call(t, &all_faults(ms(800)), play);
@@ -309,7 +309,7 @@ fn order_during_a_slow_read(run: &mut Run, trap: Trap) {
 
 #[test]
 pub fn a_failed_order_survives_a_fault_at_every_call() {
-    grade("H-I3", |t| {
+    grade("H-I3 OneBuyer", |t| {
         for impatient in [false, true] {
             let play = |run: &mut Run, trap| compete(run, trap, "pat", impatient, ms(20));
             theater().at_every_call(t, &all_faults(ms(800)), play);
@@ -328,11 +328,11 @@ pub fn a_failed_order_survives_a_fault_at_every_call() {
 
 #[test]
 pub fn sales_survive_random_faults() {
-    grade("H-I3", |t| theater().swarm(t, &[Wish::Buy], ms(3_000), 48));
+    grade("H-I3 OneBuyer", |t| theater().swarm(t, &[Wish::Buy], ms(3_000), 48));
 }
 
 /// This test already passes before `buy` is written.
 #[test]
 pub fn all_seats_are_free_at_first() {
-    grade("H-I3", |t| theater().script(t, |run| expect_sold(run, HAMLET, &[])));
+    grade("H-I3 OneBuyer", |t| theater().script(t, |run| expect_sold(run, HAMLET, &[])));
 }

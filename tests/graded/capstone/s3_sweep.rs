@@ -43,7 +43,7 @@ fn order_and_leave(run: &mut Run, calls: Calls, trap: Trap) {
 
 #[test]
 pub fn the_report_counts_the_sales() {
-    grade("H-I6", |t| {
+    grade("H-I6 FencedReport", |t| {
         theater().script(t, |run| {
             expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
             expect(run, shop(2), &buy("pat-1", HAMLET, 1), Answer::Failed);
@@ -59,7 +59,7 @@ pub fn the_report_counts_the_sales() {
 
 #[test]
 pub fn an_abandoned_hold_ends() {
-    grade("H-I5", |t| {
+    grade("H-I5 HoldsEnd", |t| {
         let faults = [Fault::CrashBefore(FOREVER), Fault::CrashAfter(FOREVER)];
         theater().at_every_call(t, &faults, |run, trap| {
             order_and_leave(run, Calls::Writes, trap);
@@ -142,7 +142,7 @@ fn abandon_many_holds(theater: &Theater, run: &mut Run, time: Duration) {
 
 #[test]
 pub fn a_late_payment_races_with_the_sweeper() {
-    grade("H-I4", |t| {
+    grade("H-I4 PaidSeat", |t| {
         theater().at_every_call(t, &[Fault::PauseBefore(SETTLE)], |run, trap| {
             order_and_leave(run, Calls::Writes, trap);
             run.run_for(SETTLE - ms(300));
@@ -257,7 +257,7 @@ fn order_and_leave_late(run: &mut Run, late: Duration) {
 
 #[test]
 pub fn a_recent_hold_isnt_swept() {
-    grade("H-I2", |t| {
+    grade("H-I2 Answered", |t| {
         theater().script(t, |run| {
             // Each payment takes 400 ms. Together they outlast a round of any sweeper.
             for seat in 0..12 {
@@ -325,7 +325,7 @@ fn sweep_just_before_hold(run: &mut Run, start: Duration) {
 
 #[test]
 pub fn the_sweeper_survives_a_fault_at_every_write() {
-    grade("H-I5", |t| {
+    grade("H-I5 HoldsEnd", |t| {
         let faults = [Fault::NotDone, Fault::LoseAnswer, Fault::CrashAfter(ms(100))];
         // Ann's order is not charged in the first case, and charged in the second.
         let mut struck = 0;
@@ -376,7 +376,7 @@ pub fn the_sweeper_survives_a_fault_at_every_write() {
 
 #[test]
 pub fn an_old_holder_cannot_overwrite_the_report() {
-    grade("H-I6", |t| {
+    grade("H-I6 FencedReport", |t| {
         let long = LEASE + ms(2_500);
         let faults = [Fault::PauseBefore(long), Fault::PauseAfter(long), Fault::Late(long)];
         theater().at_every_call(t, &faults, |run, trap| {
@@ -413,7 +413,7 @@ fn last_writer(run: &mut Run) -> Addr {
 
 #[test]
 pub fn another_process_takes_over_the_report() {
-    grade("H-I6", |t| {
+    grade("H-I6 FencedReport", |t| {
         theater().script(t, |run| {
             expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
             theater().settle(run);
@@ -469,12 +469,12 @@ fn report_alone(run: &mut Run, calls: Calls, trap: Trap) {
 
 #[test]
 pub fn sweeping_survives_random_faults() {
-    grade("H-I5", |t| theater().swarm(t, &[Wish::Buy], ms(4_000), 24));
+    grade("H-I5 HoldsEnd", |t| theater().swarm(t, &[Wish::Buy], ms(4_000), 24));
 }
 
 #[test]
 pub fn a_hundred_holds_end_in_time() {
-    star("H-I5", |t| {
+    star("H-I5 HoldsEnd", |t| {
         let large = theater().with_seats(MANY);
         large.script(t, |run| abandon_many_holds(&large, run, SETTLE));
     });
@@ -483,7 +483,7 @@ pub fn a_hundred_holds_end_in_time() {
 /// This test already passes before `write_reports` is written.
 #[test]
 pub fn the_hold_of_a_crashed_process_ends() {
-    grade("H-I5", |t| {
+    grade("H-I5 HoldsEnd", |t| {
         theater().script(t, |run| {
             let crash = Trap::at(0, Fault::CrashAfter(FOREVER));
             order_and_leave(run, Calls::WritesTo(Service::Ledger), crash);

@@ -19,7 +19,7 @@ fn small_theater() -> Theater {
 
 #[test]
 pub fn each_sale_is_published_and_earns_a_point() {
-    grade("H-I7", |t| {
+    grade("H-I7 Published", |t| {
         theater().script(t, |run| {
             expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
             expect(run, shop(2), &buy("bob-1", HAMLET, 0), Answer::Failed);
@@ -36,7 +36,7 @@ pub fn each_sale_is_published_and_earns_a_point() {
 
 #[test]
 pub fn a_repeated_record_earns_one_point() {
-    grade("H-I8", |t| {
+    grade("H-I8 OnePoint", |t| {
         theater().script(t, |run| {
             publish_at_box_office(run, "dan-1");
             publish_at_box_office(run, "dan-1");
@@ -92,7 +92,7 @@ fn order_with_the_key_of_a_point(run: &mut Run) {
 
 #[test]
 pub fn the_sale_of_a_crashed_process_is_published() {
-    grade("H-I7", |t| {
+    grade("H-I7 Published", |t| {
         let faults = [Fault::CrashBefore(FOREVER), Fault::CrashAfter(FOREVER)];
         theater().at_every_call(t, &faults, |run, trap| {
             run.arm(shop(1), Calls::Writes, trap);
@@ -165,7 +165,7 @@ fn overtake_a_job(run: &mut Run, trap: Trap) {
 
 #[test]
 pub fn publishing_survives_a_fault_at_every_write() {
-    grade("H-I8", |t| {
+    grade("H-I8 OnePoint", |t| {
         use Fault::*;
         let faults =
             [NotDone, LoseAnswer, Delay(ms(400)), CrashBefore(ms(100)), CrashAfter(ms(100))];
@@ -208,7 +208,7 @@ fn sell_while_publishing(theater: &Theater, run: &mut Run) {
 
 #[test]
 pub fn sales_and_points_outlast_an_outage() {
-    grade("H-I7", |t| {
+    grade("H-I7 Published", |t| {
         theater().script(t, |run| {
             run.stop(Service::Log);
             expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
@@ -273,7 +273,7 @@ fn publish_a_backlog(theater: &Theater, run: &mut Run) {
 
 #[test]
 pub fn finished_work_is_not_repeated() {
-    grade("H-I10", |t| {
+    grade("H-I10 FewCalls", |t| {
         theater().script(t, |run| {
             for seat in 0..3 {
                 expect(run, shop(1), &buy(&format!("ann-{seat}"), HAMLET, seat), Answer::Done);
@@ -359,12 +359,12 @@ fn expect_no_work(run: &mut Run, time: Duration, restart: impl FnOnce(&mut Run))
 
 #[test]
 pub fn publishing_survives_random_faults() {
-    grade("H-I7", |t| theater().swarm(t, &[Wish::Buy], ms(3_000), 24));
+    grade("H-I7 Published", |t| theater().swarm(t, &[Wish::Buy], ms(3_000), 24));
 }
 
 #[test]
 pub fn a_repeated_order_is_not_published_again() {
-    star("H-I10", |t| {
+    star("H-I10 FewCalls", |t| {
         small_theater().script(t, |run| {
             let order = buy("ann-1", HAMLET, 0);
             expect(run, shop(1), &order, Answer::Done);
@@ -389,7 +389,7 @@ pub fn a_repeated_order_is_not_published_again() {
 /// This test already passes before `award_points` is written.
 #[test]
 pub fn a_sale_reaches_the_log() {
-    grade("H-I7", |t| {
+    grade("H-I7 Published", |t| {
         theater().script(t, |run| {
             expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
             // Allow the same extra time as `Theater::settle`, which checks once more after

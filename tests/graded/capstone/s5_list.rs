@@ -51,7 +51,7 @@ fn within_budget(run: &mut Run, budget: usize, ask: impl FnOnce(&mut Run) -> Vec
 
 #[test]
 pub fn the_list_follows_the_sales() {
-    grade("H-I9", |t| {
+    grade("H-I9 FreshList", |t| {
         theater().script(t, |run| {
             let mut wanted = vec![Seat::Free; 12];
             expect(run, shop(1), &list(HAMLET), Answer::Seats(wanted.clone()));
@@ -72,7 +72,7 @@ pub fn the_list_follows_the_sales() {
 
 #[test]
 pub fn a_popular_list_is_fresh_and_needs_few_reads() {
-    grade("H-I10", |t| {
+    grade("H-I10 FewCalls", |t| {
         theater().script(t, |run| {
             // For 6 seconds, a list every 25 ms and a sale every 500 ms.
             within_budget(run, 24, |run| {
@@ -108,7 +108,7 @@ pub fn a_popular_list_is_fresh_and_needs_few_reads() {
 
 #[test]
 pub fn new_processes_use_the_shared_list() {
-    grade("H-I10", |t| {
+    grade("H-I10 FewCalls", |t| {
         theater().script(t, |run| {
             // For 3 seconds, each list comes from a process that has just started.
             within_budget(run, 12, |run| {
@@ -135,7 +135,7 @@ fn herd(run: &mut Run) -> Vec<OpId> {
 
 #[test]
 pub fn an_empty_cache_doesnt_cause_a_thundering_herd() {
-    grade("H-I10", |t| {
+    grade("H-I10 FewCalls", |t| {
         theater().script(t, |run| {
             // First the cache is empty, then its list has expired, and finally the list is too old
             // but may still be cached.
@@ -194,7 +194,7 @@ fn fill_and_sell(run: &mut Run, trap: Trap, busy: bool, must_answer: bool) {
 
 #[test]
 pub fn filling_the_cache_survives_a_fault_at_every_call() {
-    grade("H-I9", |t| {
+    grade("H-I9 FreshList", |t| {
         for busy in [false, true] {
             theater().at_every_call(t, &process_faults(ms(2_500)), |run, trap| {
                 fill_and_sell(run, trap, busy, false);
@@ -280,7 +280,7 @@ fn refresh_a_stale_list(run: &mut Run, trap: Trap) {
 
 #[test]
 pub fn the_list_works_without_the_cache() {
-    grade("H-I2", |t| {
+    grade("H-I2 Answered", |t| {
         theater().script(t, |run| {
             let ask_for_list = |run: &mut Run| {
                 let id = run.ask(shop(1), list(HAMLET));
@@ -323,5 +323,7 @@ pub fn the_list_works_without_the_cache() {
 #[test]
 pub fn lists_survive_random_faults() {
     let theater = Theater::new(Features::NONE);
-    grade("H-I9", |t| theater.swarm(t, &[Wish::Buy, Wish::List, Wish::List], ms(6_000), 32));
+    grade("H-I9 FreshList", |t| {
+        theater.swarm(t, &[Wish::Buy, Wish::List, Wish::List], ms(6_000), 32)
+    });
 }

@@ -146,7 +146,7 @@ fn expect_served(run: &mut Run, period: &Range<SimTime>, percent: usize, when: &
 
 #[test]
 pub fn the_usual_load_is_served() {
-    grade("H-I11", |t| {
+    grade("H-I11 Recovers", |t| {
         large_theater().script(t, |run| {
             run.run_for(START);
             let start = run.now();
@@ -211,7 +211,7 @@ fn expect_busy_did_nothing(run: &mut Run) {
 
 #[test]
 pub fn the_shop_sells_during_a_burst_and_recovers() {
-    grade("H-I11", |t| {
+    grade("H-I11 Recovers", |t| {
         large_theater().script(t, |run| {
             run.run_for(START);
             let mut load = Load::at(BALANCER);
@@ -331,7 +331,7 @@ fn leave(run: &mut Run) {
 
 #[test]
 pub fn processes_come_and_go() {
-    grade("H-I12", |t| {
+    grade("H-I12 Registered", |t| {
         theater().script(t, |run| {
             run.run_for(START);
             expect_passing(run, &BOTH, "a second after the start");
@@ -360,7 +360,7 @@ pub fn processes_come_and_go() {
 
 #[test]
 pub fn a_forgotten_process_registers_again() {
-    grade("H-I12", |t| {
+    grade("H-I12 Registered", |t| {
         theater().script(t, |run| {
             run.run_for(START);
             for outage in [ms(10), REGISTRY_TTL * 2] {
@@ -413,7 +413,7 @@ fn forget_shop_1(run: &mut Run, trap: Trap) {
 
 #[test]
 pub fn registration_survives_a_fault_at_every_call() {
-    grade("H-I12", |t| {
+    grade("H-I12 Registered", |t| {
         let theater = Theater::new(Features { register: true, ..Features::NONE });
         let faults = [Fault::NotDone, Fault::LoseRequest, Fault::LoseAnswer];
         theater.at_every_call(t, &faults, |run, trap| {
@@ -564,13 +564,13 @@ fn leave_during_a_heartbeat(run: &mut Run) {
 #[test]
 pub fn the_whole_shop_survives_random_faults() {
     let wishes = &[Wish::Pay, Wish::Buy, Wish::Buy, Wish::List];
-    grade("H-I11", |t| theater().swarm(t, wishes, ms(4_000), 24));
+    grade("H-I11 Recovers", |t| theater().swarm(t, wishes, ms(4_000), 24));
 }
 
 /// This test already passes before `stay_registered` is written.
 #[test]
 pub fn four_orders_at_once_are_admitted() {
-    grade("H-I11", |t| {
+    grade("H-I11 Recovers", |t| {
         let features = Features { register: false, ..Features::ALL };
         Theater { features, ..large_theater() }.script(t, |run| {
             run.run_for(START);

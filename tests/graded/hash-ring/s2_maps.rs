@@ -317,8 +317,7 @@ fn a_members_preferences_include_every_slot_once() {
                 let seen = Preference::of(&member, size);
                 let offset = hash_point(&member, 0) % size as u64;
                 let skip = hash_point(&member, 1) % (size as u64 - 1) + 1;
-                let text =
-                    format!("the offset and the skip of {member} in a table of {size} slots");
+                let text = format!("{member} in a table of {size} slots (offset, skip)");
                 t.check_eq((seen.offset, seen.skip), (offset, skip), text);
                 let step = |i: usize| (seen.offset + i as u64 * seen.skip) % size as u64;
                 let met: std::collections::BTreeSet<u64> = (0..size).map(step).collect();

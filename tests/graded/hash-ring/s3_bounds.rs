@@ -233,7 +233,7 @@ fn a_released_key_makes_room() {
         t.check_eq(
             (bounded.load(&owner), bounded.total()),
             (0, 2),
-            "the load of the owner and the total after the release",
+            "the load after the release (owner, total)",
         );
         let listed = bounded.loads().contains_key(&owner);
         t.check(!listed, "the owner has no keys anymore, but loads() still contains it");
@@ -313,7 +313,7 @@ fn a_forgotten_members_keys_no_longer_count() {
         bounded.release(&web(1));
         bounded.forget(&web(2));
         bounded.place_among(&ring(3, 2), key(1), Overflow::Clockwise, |_| false);
-        let text = "no key was ever placed: the number of members in loads(), and the total";
+        let text = "no key was ever placed: the loads (members listed, total)";
         t.check_eq((bounded.loads().len(), bounded.total()), (0, 0), text);
     });
 }

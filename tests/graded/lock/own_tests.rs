@@ -111,7 +111,7 @@ fn a_confirmed_write_survives_a_crash_at_any_effect() {
 // ANCHOR: wall
 #[test]
 fn a_wall_clock_jump_doesnt_end_a_lease() {
-    grade("D-I1 Mutual exclusion", |test| {
+    grade("D-I1 ServiceMutex", |test| {
         test.script(&fenced(), (), |world| {
             let got_it = gets_the_lock(world, A);
             world.expect(got_it, "A gets the lock");
@@ -127,7 +127,7 @@ fn a_wall_clock_jump_doesnt_end_a_lease() {
 // ANCHOR: pause
 #[test]
 fn a_session_that_slept_too_long_knows_that_it_lost() {
-    grade("D-I1 Mutual exclusion", |test| {
+    grade("D-I1 ServiceMutex", |test| {
         test.script(&fenced(), (), |world| {
             let got_it = gets_the_lock(world, A);
             world.expect(got_it, "A gets the lock");

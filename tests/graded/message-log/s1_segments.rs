@@ -322,7 +322,7 @@ fn the_high_watermark_is_never_before_the_start_of_the_log() {
         t.check_eq(
             (first, end),
             (Offset(11), Offset(12)),
-            "the start and end of a log whose only file starts at offset 11",
+            "a log whose only file starts at offset 11 (start, end)",
         );
         t.check(
             first <= committed && committed <= end,

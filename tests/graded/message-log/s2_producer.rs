@@ -242,7 +242,7 @@ fn unacknowledged_records_hold_a_key(t: &mut Test) {
     t.check_eq(
         places(hashes.0),
         (1, 2),
-        "the partition of the key `pay` with 2 and with 3 partitions",
+        "the partition of the key `pay` (with 2 partitions, with 3 partitions)",
     );
     let text = "a record is unacknowledged, and `pay` is moving to another partition";
     t.check_eq(start(1).route(moves), None, text);

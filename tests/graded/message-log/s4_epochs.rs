@@ -90,7 +90,7 @@ fn an_epoch_starts_at_its_first_record() {
         t.check_eq(
             epochs.starts,
             expected,
-            "epoch 2 has batches at 7 and 10, and epoch 5 at 11 and 31",
+            "epoch 2 has batches at 7 and 10, and epoch 5 at 11 and 31 (epoch, start)",
         );
 
         let mut epochs = Epochs::default();

@@ -134,7 +134,7 @@ fn a_new_generation() {
         );
         t.check(group.members.is_empty(), "c did not ask to join in time, so it should be removed");
         let state = (group.phase, group.leader);
-        t.check_eq(state, (Phase::Empty, None), "a group without members");
+        t.check_eq(state, (Phase::Empty, None), "a group without members (phase, leader)");
         generations::a_generation_keeps_the_offsets(t);
     });
 }
@@ -311,7 +311,7 @@ fn two_members_share_a_topic() {
             w.expect_eq(
                 records(&got),
                 wanted,
-                "A is the only member, so it should get all records",
+                "A is the only member, so it should get all records (partition, offset)",
             );
             w.op(A, Op::Poll);
             w.run_for(ms(150));
@@ -324,7 +324,11 @@ fn two_members_share_a_topic() {
             fill(w, S1, 1);
             fill(w, S2, 1);
             let got = consume(w, &[A, B], 2);
-            w.expect_eq(records(&got), vec![(0, 2), (1, 2)], "one new record in each partition");
+            w.expect_eq(
+                records(&got),
+                vec![(0, 2), (1, 2)],
+                "one new record in each partition (partition, offset)",
+            );
             w.expect(got[0].0 != got[1].0, "each member should get the record from its partition");
         });
     });
@@ -372,7 +376,8 @@ fn a_crash_before_the_work_is_done() {
             w.run_for(ms(500));
             w.crash(A);
             let got = consume(w, &[B], 3);
-            let text = "A crashed while working on all three records, so B should get them";
+            let text = "A crashed while working on all three records, so B should get them \
+                 (partition, offset)";
             w.expect_eq(records(&got), vec![(0, 0), (0, 1), (0, 2)], text);
         });
     });
@@ -392,7 +397,8 @@ fn finished_work_is_not_repeated() {
             fill(w, S1, 1);
             fill(w, S2, 1);
             let got = consume(w, &[A, B], 2);
-            let text = "A finished its records, so only the two new ones should be left";
+            let text = "A finished its records, so only the two new ones should be left \
+                 (partition, offset)";
             w.expect_eq(records(&got), vec![(0, 2), (1, 2)], text);
         });
     });
@@ -431,7 +437,8 @@ fn a_stuck_application_is_replaced() {
             consume(w, &[A], 1);
             // A's application never polls again.
             let got = consume(w, &[B], 1);
-            let text = "A's application is stuck, so B should get the record";
+            let text = "A's application is stuck, so B should get the record (member, partition, \
+                 offset)";
             w.expect_eq(got, vec![(B, lost, 0)], text);
         });
     });

@@ -6,11 +6,12 @@ mod one_server;
 mod runs;
 mod short_course;
 
+use crate::support::named::grade;
 use crate::support::*;
 use dist_raft::{Config, Index, Membership, Msg, RequestVote, Role, Term, Vote};
 use node::Addr;
 use sim::explore::{Budget, Scope};
-use sim::{Faults, Scenario, Strike, grade, ms};
+use sim::{Faults, Scenario, Strike, ms};
 use std::time::Duration;
 
 /// Boots S1 as a member of `servers`, with a log whose entries have these terms.

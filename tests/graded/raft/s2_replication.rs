@@ -7,13 +7,14 @@ mod one_server;
 mod runs;
 mod short_course;
 
+use crate::support::named::grade;
 use crate::support::*;
 use dist_raft::{
     AppendResult, Appended, Config, Entry, Index, Msg, Op, Payload, Ret, Role, Term, Timer,
 };
 use node::Addr;
 use sim::explore::{Budget, Scope};
-use sim::{Faults, Strike, grade, ms};
+use sim::{Faults, Strike, ms};
 use std::time::Duration;
 
 /// Boots `me` as a member of `servers`, with a log whose entries have these terms.

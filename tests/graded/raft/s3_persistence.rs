@@ -5,11 +5,12 @@ mod disk;
 mod first_steps;
 mod runs;
 
+use crate::support::named::grade;
 use crate::support::*;
 use dist_raft::{Config, Index, Op, Role, Term};
 use node::Addr;
 use sim::explore::{Budget, Scope};
-use sim::{Faults, Kept, Strike, grade, ms};
+use sim::{Faults, Kept, Strike, ms};
 use std::time::Duration;
 
 /// More than the number of effects in any handler of these scripts.

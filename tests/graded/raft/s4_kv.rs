@@ -4,6 +4,7 @@ mod reads;
 mod runs;
 mod writes;
 
+use crate::support::named::grade;
 use crate::support::*;
 use dist_raft::{
     AppendResult, Appended, ClientId, Config, Conflict, Entry, Index, Known, Kv, KvOp, KvRet, Msg,
@@ -11,7 +12,7 @@ use dist_raft::{
 };
 use node::Addr;
 use sim::explore::{Budget, Scope};
-use sim::{Faults, Strike, grade, ms};
+use sim::{Faults, Strike, ms};
 use std::time::Duration;
 
 fn command(term: u64, client: u64, seq: u64, text: &str) -> Entry {

@@ -5,6 +5,7 @@ mod installation;
 mod one_server;
 mod runs;
 
+use crate::support::named::grade;
 use crate::support::snapshots::*;
 use crate::support::*;
 use dist_raft::{
@@ -13,7 +14,7 @@ use dist_raft::{
 };
 use node::Addr;
 use sim::explore::{Budget, Scope};
-use sim::{Checker, Faults, Kept, Scenario, Step, Strike, Violation, grade, ms};
+use sim::{Checker, Faults, Kept, Scenario, Step, Strike, Violation, ms};
 use std::time::Duration;
 
 /// More than the number of effects in any handler of these scripts.
@@ -89,11 +90,7 @@ fn all_have(w: &mut Shop, servers: &[Addr], n: u64) {
     for server in servers {
         let seen = (Some(shop(w, *server).applied.0), x(w, *server));
         let wanted = (most, Some(texts(n)));
-        w.same(
-            seen,
-            wanted,
-            format!("{server}: the index of the last applied entry, and the value"),
-        );
+        w.same(seen, wanted, format!("the store of {server} (applied index, value)"));
     }
 }
 

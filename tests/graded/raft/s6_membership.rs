@@ -10,6 +10,7 @@ mod prevote;
 mod runs;
 mod stable_leader;
 
+use crate::support::named::grade;
 use crate::support::*;
 use dist_raft::{
     AppendResult, Change, Config, Conflict, Entry, Index, Kv, KvConfig, KvOp, KvRet, Membership,
@@ -17,7 +18,7 @@ use dist_raft::{
 };
 use node::Addr;
 use sim::explore::{Budget, Scope};
-use sim::{Ask, Faults, Scenario, Script, Strike, Turn, grade, ms};
+use sim::{Ask, Faults, Scenario, Script, Strike, Turn, ms};
 use std::time::Duration;
 
 const FOUR: [Addr; 4] = [S1, S2, S3, S4];

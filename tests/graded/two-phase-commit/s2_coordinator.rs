@@ -43,7 +43,8 @@ fn a_transfer_is_committed_at_both_banks() {
             w.expect_eq(
                 rows,
                 vec![(A, Some(90)), (B, Some(110))],
-                "the client should be told `Committed`, with a row for each statement",
+                "the client should be told `Committed`, with a row for each statement (bank, \
+                 balance)",
             );
             w.expect_eq(
                 money(w, &[A, B]),

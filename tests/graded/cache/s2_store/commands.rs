@@ -29,7 +29,7 @@ fn an_item_cant_be_read_once_it_expires() {
         t.check_eq(get(&mut store, "a", 20), None, "get a at its expiry");
         let stats = store.stats();
         t.check_eq(stats.items, 0, "the number of items after a request found that a had expired");
-        t.check_eq((stats.hits, stats.misses), (1, 1), "hits and misses after two reads");
+        t.check_eq((stats.hits, stats.misses), (1, 1), "the stats after two reads (hits, misses)");
         // Each of these commands must treat the item as missing.
         let gone = |t: &mut Test, what: &str, ask: &dyn Fn(&mut Store) -> bool| {
             let mut store = small_store();
@@ -79,9 +79,13 @@ fn append_and_prepend_keep_the_flags_and_the_expiry() {
             set(&mut store, "a", "x", until(50), 1);
             store.put(mode, &key("a"), b"x", 99, NEVER, at(2));
             let item = store.peek(&key("a"), at(2)).map(|item| (item.flags, item.expiry));
-            t.check_eq(item, Some((7, until(50))), format!("flags and expiry after {mode:?}"));
+            t.check_eq(
+                item,
+                Some((7, until(50))),
+                format!("the item after {mode:?} (flags, expiry)"),
+            );
             let stats = store.stats();
-            let text = format!("hits and misses after {mode:?}, which is not a read");
+            let text = format!("the stats after {mode:?}, which is not a read (hits, misses)");
             t.check_eq((stats.hits, stats.misses), (0, 0), text);
         }
     });
@@ -301,11 +305,11 @@ fn a_new_value_resets_the_items_metadata() {
         t.check_eq(
             notes(&mut store),
             Some((Tick(5), true, marks)),
-            "the last use, whether it was read, and the marks, before the change",
+            "the item before the change (last use, was read, marks)",
         );
         for mode in [Mode::Set, Mode::Replace, Mode::Append] {
             store.put(mode, &a, b"two", 0, NEVER, at(9));
-            let text = format!("the last use, whether it was read, and the marks, after {mode:?}");
+            let text = format!("the item after {mode:?} (last use, was read, marks)");
             t.check_eq(notes(&mut store), Some((Tick(9), false, Marks::default())), text);
             store.get(&a, at(9));
         }
@@ -325,7 +329,7 @@ fn each_mode_stores_a_new_value_or_changes_nothing(t: &mut Test) {
         let mode = if swaps { Mode::Cas(cas) } else { Mode::Prepend };
         store.put(mode, &a, b"two", 0, NEVER, at(9));
         let notes = store.peek(&a, at(9)).map(|item| (item.fetched, item.marks));
-        let text = format!("whether the item was read, and its marks, after {mode:?}");
+        let text = format!("the item after {mode:?} (was read, marks)");
         t.check_eq(notes, Some((false, Marks::default())), text);
     }
 
@@ -337,7 +341,8 @@ fn each_mode_stores_a_new_value_or_changes_nothing(t: &mut Test) {
     store.touch(&a, NEVER, at(20));
     store.touch(&key("b"), NEVER, at(20));
     let after = (shown(&store), store.stats().hits, store.stats().misses);
-    let text = "the item, the hits and the misses after two touches and a failed add, cas, append, and incr";
+    let text = "the store after two touches and a failed add, cas, append, and incr (item, hits, \
+         misses)";
     t.check_eq(after, before, text);
 }
 
@@ -373,11 +378,15 @@ fn counters_follow_the_protocol() {
             t.check_eq(
                 (stats.hits, stats.misses),
                 (0, 0),
-                "hits and misses after changing a counter, which isn't a read",
+                "the stats after changing a counter, which isn't a read (hits, misses)",
             );
             let item = store.peek(&key("n"), at(2));
             let rest = item.map(|item| (item.flags, item.expiry));
-            t.check_eq(rest, Some((7, until(50))), format!("flags and expiry after {delta:?}"));
+            t.check_eq(
+                rest,
+                Some((7, until(50))),
+                format!("the item after {delta:?} (flags, expiry)"),
+            );
             let text = match counted {
                 Counted::Now(number) => number.to_string(),
                 _ => value.to_owned(),

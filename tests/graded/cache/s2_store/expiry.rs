@@ -137,7 +137,7 @@ fn a_flush_deletes_the_items_that_exist_at_its_tick() {
         store.flush(Tick(1_000), at(1_000));
         t.check_eq(get(&mut store, "a", 1_000), None, "get a after a flush without a delay");
         let stats = store.stats();
-        let text = "the hits, misses and stored items since the store started, after two flushes";
+        let text = "the stats since the store started, after two flushes (hits, misses, stored)";
         t.check_eq((stats.hits, stats.misses, stats.stored), (4, 4, 4), text);
     });
 }

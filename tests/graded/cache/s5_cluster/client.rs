@@ -281,7 +281,7 @@ fn a_server_is_out_exactly_until_its_time(t: &mut Test) {
             w.expect_eq(
                 actual,
                 expected,
-                format!("left {when}: the new requests to left and to the gutter"),
+                format!("left {when}: the new requests (to left, to the gutter)"),
             );
             w.run_for(ms(1));
         }
@@ -437,7 +437,8 @@ fn the_last_copy_has_no_age_limit(t: &mut Test) {
         w.expect_eq(
             (asked(w, A, LEFT), asked(w, A, GUTTER), fetched(w, A)),
             (1, 0, 0),
-            "the read ended with a stale value: A's requests to left, the gutter and the database",
+            "the read ended with a stale value: A's requests (to left, to the gutter, to the \
+             database)",
         );
     });
 }

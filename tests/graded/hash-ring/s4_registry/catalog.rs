@@ -336,7 +336,8 @@ fn each_agent_counts_its_own_incarnations() {
         let text =
             "the registry has incarnation 5, and then incarnation 4 of the same agent arrives";
         t.check_eq(lives(&mut entries, 3, one, 4), Registration::Same, text);
-        let text = "the second agent registered web-1 last, with its own incarnation 1: whether web-1 belongs to (the first agent, the second agent)";
+        let text = "the second agent registered web-1 last, with its own incarnation 1: who owns \
+             web-1 (first agent, second agent)";
         lives(&mut entries, 4, two, 1);
         t.check_eq(owner(&entries), (false, true), text);
         // An agent must not remove what another agent has registered, even with a higher
@@ -344,7 +345,12 @@ fn each_agent_counts_its_own_incarnations() {
         let by = |agent, life| By::Agent(AgentName::new(agent), Incarnation(life));
         let removed = entries.deregister(at(1), &id(WEB1), &by(one, 9));
         t.check_eq(removed, None, "an agent deregisters web-1, which another agent registered");
-        t.check_eq(owner(&entries), (false, true), "an agent tried to deregister web-1, which another agent registered: whether it belongs to (the first agent, the second agent)");
+        t.check_eq(
+            owner(&entries),
+            (false, true),
+            "an agent tried to deregister web-1, which another agent registered: who owns it \
+             (first agent, second agent)",
+        );
         let removed = entries.deregister(at(2), &id(WEB1), &by(two, 1));
         t.check_eq(removed, Some(web()), "the agent that registered web-1 deregisters it");
         let text = "incarnation 1 was removed, and then incarnation 1 arrives again";
@@ -381,7 +387,7 @@ fn each_agent_counts_its_own_incarnations() {
         t.check_eq(lives(&mut entries, 9, one, 1), Registration::Changed(vec![web()]), text);
         // The instance moves to a machine without an agent, and the old process ends.
         entries.register(at(6), Index(10), moved(WEB1), Some(check()), By::Program);
-        let text = "a program registered web-1 last: whether it belongs to (the first agent, the second agent)";
+        let text = "a program registered web-1 last: who owns it (first agent, second agent)";
         t.check_eq(owner(&entries), (false, false), text);
         let old = By::Agent(AgentName::new(one), Incarnation(1));
         let removed = entries.deregister(at(7), &id(WEB1), &old);
@@ -430,7 +436,7 @@ fn an_instance_keeps_its_identity_whoever_registers_it_again() {
             t.check_eq(
                 seen.collect::<Vec<_>>(),
                 wanted,
-                format!("the creation index and the status of web-1 and web-2 {text}"),
+                format!("web-1 and web-2 {text} (created, status)"),
             );
             entries.update(now, index, &id(WEB1), Report::Pass);
         }

@@ -103,7 +103,7 @@ fn a_backend_with_a_new_weight_keeps_its_failures() {
             w.expect_eq(
                 actual,
                 (0, 1),
-                "the number of requests that were sent to the old and to the new address of web-1",
+                "the number of requests that were sent to web-1 (old address, new address)",
             );
         });
     });

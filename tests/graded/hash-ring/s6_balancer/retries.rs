@@ -391,7 +391,7 @@ fn a_request_is_sent_as_often_as_configured() {
                     (Ret::Failed(expected.0), expected.1),
                     format!(
                         "all three backends refuse connections, and {tries} tries are allowed: \
-                         the result and the number of tries"
+                         the request (result, tries)"
                     ),
                 );
             });

@@ -38,9 +38,7 @@ pub fn is_modified(w: &mut Play, (index, before): (Index, &Known), status: Statu
     w.expect(later > index, format!("{why}, but the index has not grown"));
     let after = all.iter().find(|known| known.instance.id == before.instance.id);
     let seen = after.map(|after| (after.status, after.created, after.modified > before.modified));
-    let text = format!(
-        "{why}: its status, the index at which it was created, and whether it was modified"
-    );
+    let text = format!("{why}: its entry (status, created, was modified)");
     w.expect_eq(seen, Some((status, before.created, true)), text);
 }
 

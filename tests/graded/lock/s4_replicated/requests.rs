@@ -82,7 +82,7 @@ pub(super) fn a_renewal_may_name_another_ttl(t: &mut Test) {
         t.check_eq(
             service.leader.lease(&name()),
             wanted,
-            format!("{why}: the lease's token and expiration time"),
+            format!("{why}: the lease (token, expires)"),
         );
         let end = service.next().leader.lease(&name()).map(|(_, end)| end);
         let right = end.is_some_and(|end| (moment(millis)..moment(millis + 100)).contains(&end));

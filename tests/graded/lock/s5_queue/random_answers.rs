@@ -49,7 +49,11 @@ fn play_sequence(t: &mut Test, seed: u64) {
                 let lease = (is_yes && moment(now) < until).then_some((newest, until));
                 let answer = lease.map_or(Ret::Busy, |(token, _)| Ret::Locked { token });
                 t.check_eq(a.answers(op), vec![answer], format!("{story}: the answers"));
-                return t.check_eq(a.lease(&name()), lease, format!("{story}: token and deadline"));
+                return t.check_eq(
+                    a.lease(&name()),
+                    lease,
+                    format!("{story}: the lease (token, deadline)"),
+                );
             }
         }
         t.check_eq(a.answers(op), Vec::new(), format!("{story}: the answers"));

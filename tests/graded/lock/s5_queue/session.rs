@@ -350,7 +350,7 @@ fn the_check_that_is_answered_decides(t: &mut Test) {
         let token = Token(1);
         t.check_eq(a.answers(op), vec![Ret::Locked { token }], format!("{reason}: the answers"));
         let expected = Some((token, deadline(sent, TTL, DRIFT_PPM)));
-        t.check_eq(a.lease(&name()), expected, format!("{reason}: A's token and deadline"));
+        t.check_eq(a.lease(&name()), expected, format!("{reason}: A's lease (token, deadline)"));
 
         let due = sent.as_micros() / 1_000 + 334;
         a.run_to(due);

@@ -44,7 +44,7 @@ pub fn every_kind_of_answer(t: &mut Test) {
         });
         receives((S2, &mut follower), &cfg, &mut files, S1, answer);
         let seen = (follower.log().end().0, follower.log().high_watermark().0);
-        t.check_eq(seen, wanted, format!("{what}: the follower's log end and high watermark"));
+        t.check_eq(seen, wanted, format!("{what}: the follower's log (end, high watermark)"));
     }
 }
 

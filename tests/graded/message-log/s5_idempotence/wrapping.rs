@@ -97,6 +97,6 @@ pub fn a_producer_goes_round(t: &mut Test) {
     t.check_eq(
         left,
         wanted,
-        "epoch 4 sends batches of 3 records and 1 record, starting at MAX - 1",
+        "epoch 4 sends batches of 3 records and 1 record, starting at MAX - 1 (batch, stamp)",
     );
 }

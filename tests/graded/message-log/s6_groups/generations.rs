@@ -75,7 +75,7 @@ pub fn a_generation_keeps_the_offsets(t: &mut Test) {
         group.finish_join(at(2_000));
         let what = if request.is_some() { "member a has joined" } else { "no member has joined" };
         let wanted = (Generation(4), request.map(|_| MemberId::from("a")), offsets);
-        let text = format!("{what}: the generation after 3, its leader, and the offsets");
+        let text = format!("{what}: the group after generation 3 (generation, leader, offsets)");
         t.check_eq((group.generation, group.leader, group.offsets), wanted, text);
     }
 }

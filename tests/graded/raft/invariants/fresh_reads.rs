@@ -4,9 +4,8 @@ use node::{Addr, OpId};
 use sim::internal::Map;
 use sim::{Checker, Event, Step, Violation};
 
-/// **G-I8** for a [`Raft`] without a store: the index that a read returns is at least the highest
-/// commit index on any server when the read arrived. This doesn't need a history, so it's small
-/// enough for the explorer.
+/// **G-I8 FreshReads**, as defined in `invariants.md`. It stands in for Linearizable on a [`Raft`]
+/// without a store. It doesn't need a history, so it's small enough for the explorer.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct FreshReads {
     committed: u64,

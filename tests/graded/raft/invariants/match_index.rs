@@ -4,8 +4,8 @@ use node::{Addr, Node};
 use sim::internal::Map;
 use sim::{Checker, Step, Violation};
 
-/// **G-I6 MatchIndex**, as defined in `invariants.md`. The part of Monotonic that compares a match
-/// index with the acknowledgments that were sent. A match index may decrease.
+/// **G-I6 MatchIndex**, as defined in `invariants.md`. Compares a match index with the
+/// acknowledgments that were sent. A match index may decrease.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct MatchIndex {
     /// For each follower and leader: the last term with an acknowledgment, and its index.

@@ -12,16 +12,24 @@ fn three_servers_elect_one() {
     grade("G-I10 StableLeader", |t| {
         t.script(&three_calm(), (ElectionSafety::default(), Monotonic::default()), |w| {
             w.run_for(ms(140));
-            w.same(leaders(w, &THREE), vec![], "the leaders before the first election timeout");
+            w.same_leaders(
+                leaders(w, &THREE),
+                vec![],
+                "the leaders before the first election timeout",
+            );
             w.run_for(ms(60));
-            w.same(leaders(w, &THREE), vec![(S1, Term(1))], "the leaders after the first election");
+            w.same_leaders(
+                leaders(w, &THREE),
+                vec![(S1, Term(1))],
+                "the leaders after the first election",
+            );
             for server in THREE {
                 let view = see(w, server);
                 let seen = (view.current_term, view.leader_id);
-                w.same(seen, (Term(1), Some(S1)), format!("{server}: its term and its leader"));
+                w.same(seen, (Term(1), Some(S1)), format!("the state of {server} (term, leader)"));
             }
             w.run_for(ms(3_500));
-            w.same(
+            w.same_leaders(
                 leaders(w, &THREE),
                 vec![(S1, Term(1))],
                 "the leaders after 3.5 s without faults",
@@ -36,7 +44,11 @@ fn a_leader_that_is_cut_off_is_replaced() {
         let scene = staggered(1, &[(S1, 150), (S2, 250), (S3, 350), (S4, 400), (S5, 450)]);
         t.script(&scene, (ElectionSafety::default(), Monotonic::default()), |w| {
             w.run_for(ms(200));
-            w.same(leaders(w, &FIVE), vec![(S1, Term(1))], "the leaders after the first election");
+            w.same_leaders(
+                leaders(w, &FIVE),
+                vec![(S1, Term(1))],
+                "the leaders after the first election",
+            );
             w.isolate(S1);
             w.run_for(ms(400));
             let all = leaders(w, &FIVE);
@@ -44,13 +56,13 @@ fn a_leader_that_is_cut_off_is_replaced() {
             w.expect(
                 takes_over,
                 format!(
-                    "S1 was cut off for 400 ms, but S2 doesn't lead term 2; the leaders are \
-                     {all:?}"
+                    "S1 was cut off for 400 ms, but S2 doesn't lead term 2. The leaders: {:?}",
+                    Leaders(&all)
                 ),
             );
             w.heal();
             w.run_for(ms(100));
-            w.same(
+            w.same_leaders(
                 leaders(w, &FIVE),
                 vec![(S2, Term(2))],
                 "the leaders 100 ms after S1 was reconnected",
@@ -58,19 +70,23 @@ fn a_leader_that_is_cut_off_is_replaced() {
             w.partition(&[&[S1, S2], &[S3, S4, S5]]);
             w.run_for(ms(600));
             let all = leaders(w, &[S3, S4, S5]);
-            w.same(
+            w.same_leaders(
                 all,
                 vec![(S3, Term(3))],
                 "the leaders among S3, S4 and S5, which are a majority",
             );
-            w.same(leaders(w, &[S1]), vec![], "whether S1 leads when it can only reach S2");
+            w.same_leaders(
+                leaders(w, &[S1]),
+                vec![],
+                "S1 can only reach S2, so it shouldn't win. The leader",
+            );
             w.heal();
             w.run_for(ms(1_000));
             let all = leaders(w, &FIVE);
-            w.same(all.len(), 1, format!("the number of leaders at the end (they are {all:?})"));
+            w.same(all.len(), 1, format!("the number of leaders at the end ({:?})", Leaders(&all)));
             let now = all.clone();
             w.run_for(ms(3_500));
-            w.same(leaders(w, &FIVE), now, "the leaders 3.5 s later");
+            w.same_leaders(leaders(w, &FIVE), now, "the leaders 3.5 s later");
         });
     });
 }
@@ -96,14 +112,14 @@ fn a_late_vote_does_not_count() {
             w.deliver(S3, S2, |m| m.term().0 == 2);
             w.run_for(ms(1));
             w.deliver(S2, S3, is_granted);
-            w.same(
+            w.same_leaders(
                 leaders(w, &THREE),
                 vec![(S3, Term(2))],
                 "the leaders after S2 has voted for S3",
             );
             w.run_for(ms(30));
             w.deliver(S2, S1, is_granted);
-            w.same(
+            w.same_leaders(
                 leaders(w, &THREE),
                 vec![(S3, Term(2))],
                 "the leaders after S2's vote from term 1 has reached S1",
@@ -131,7 +147,7 @@ fn votes_of_two_elections_do_not_add_up() {
                 w.deliver(voter, S4, is_granted);
             }
             let all = leaders(w, &FIVE);
-            w.same(
+            w.same_leaders(
                 all,
                 vec![(S4, Term(2))],
                 "the leaders when S2 and S5 have voted for S4 in term 2, and S3 for S1",
@@ -150,7 +166,7 @@ fn a_duplicate_vote_counts_once() {
             }
             w.fire(S1, &ELECTION);
             w.run_for(MOMENT);
-            w.same(
+            w.same_leaders(
                 leaders(w, &FIVE),
                 vec![],
                 "the leaders when S1 has its own vote and two copies of S2's",
@@ -158,7 +174,7 @@ fn a_duplicate_vote_counts_once() {
             w.cut_link(S3, S1);
             w.fire(S3, &ELECTION);
             w.run_for(MOMENT);
-            w.same(
+            w.same_leaders(
                 leaders(w, &FIVE),
                 vec![(S3, Term(1))],
                 "the leaders when S3 has three of five votes",
@@ -179,14 +195,14 @@ fn a_rejected_candidate_does_not_delay_the_election() {
         t.script(&scene, ElectionSafety::default(), |w| {
             let soon = w.run_until(ms(3_000), |w| !leaders(w, &THREE).is_empty());
             w.expect(soon, "there was no leader for 3 s, even though a majority would vote for S2");
-            w.same(
+            w.same_leaders(
                 leaders(w, &[S1]),
                 vec![],
                 "whether S1 leads even though its log is missing an entry",
             );
             let now = leaders(w, &THREE);
             w.run_for(ms(3_500));
-            w.same(leaders(w, &THREE), now, "the leaders 3.5 s later");
+            w.same_leaders(leaders(w, &THREE), now, "the leaders 3.5 s later");
         });
     });
 }
@@ -199,7 +215,7 @@ fn a_voter_gives_its_candidate_time_to_win() {
         t.script(&scene, ElectionSafety::default(), |w| {
             // S2 votes for S1 at 156 ms. Its own timeout would have passed at 160 ms.
             w.run_for(ms(200));
-            w.same(
+            w.same_leaders(
                 leaders(w, &THREE),
                 vec![(S1, Term(1))],
                 "the leaders at 200 ms; S2 voted for S1 at 156 ms, and its own timeout would have \
@@ -218,7 +234,7 @@ fn after_a_split_vote_the_next_elections_start_at_different_times() {
             }
             // All three time out at 150 ms, and each votes for itself.
             w.run_for(ms(155));
-            w.same(
+            w.same_leaders(
                 leaders(w, &THREE),
                 vec![],
                 "the leaders after each server has voted for itself",
@@ -238,14 +254,22 @@ fn a_stale_leader_does_not_prevent_an_election() {
         let scene = staggered(1, &[(S1, 150), (S2, 250), (S3, 350)]);
         t.script(&scene, ElectionSafety::default(), |w| {
             w.run_for(ms(200));
-            w.same(leaders(w, &THREE), vec![(S1, Term(1))], "the leaders after the first election");
+            w.same_leaders(
+                leaders(w, &THREE),
+                vec![(S1, Term(1))],
+                "the leaders after the first election",
+            );
             // S1 can still send, but no longer receives anything.
             w.cut_link(S2, S1);
             w.cut_link(S3, S1);
             w.fire(S2, &ELECTION);
             w.run_for(MOMENT);
             let leading = leaders(w, &[S2]);
-            w.same(leading, vec![(S2, Term(2))], "the leader after S2 has started an election");
+            w.same_leaders(
+                leading,
+                vec![(S2, Term(2))],
+                "the leader after S2 has started an election",
+            );
             w.crash(S2);
             // S3 receives only heartbeats from term 1. If they restarted its timer, there would
             // never be a leader.
@@ -256,8 +280,9 @@ fn a_stale_leader_does_not_prevent_an_election() {
             w.expect(
                 newest > Some(2),
                 format!(
-                    "the leader of term 2 crashed, and 800 ms later nobody leads a later term; \
-                     the leaders are {leading:?}"
+                    "the leader of term 2 crashed, and 800 ms later nobody leads a later term. The \
+                     leaders: {:?}",
+                    Leaders(&leading)
                 ),
             );
         });

@@ -16,7 +16,11 @@ fn a_vote_goes_only_to_an_up_to_date_log() {
                         "a server with log {own:?} receives a vote request; the candidate's log \
                          ends at {index}, term {term}"
                     );
-                    t.same(answer(&sent), Some((S2, Term(7), yes)), format!("{case}: the reply"));
+                    t.same(
+                        answer(&sent),
+                        Some((S2, Term(7), yes)),
+                        format!("{case}: the reply (to, term, granted)"),
+                    );
                     let view = voter.view();
                     t.same(view.current_term, Term(7), format!("{case}: its term"));
                     t.same(view.voted_for, yes.then_some(S2), format!("{case}: its vote"));
@@ -46,14 +50,14 @@ fn one_vote_in_a_term() {
                 }
                 let sent = voter.hear(who, request_vote(asked, 0, 0));
                 let case = format!(
-                    "vote requests (candidate, term) {three:?}; after the one from {who} in term \
-                     {asked}"
+                    "S1 gets vote requests from {}; at the one from {who} in term {asked}",
+                    three.map(|(who, term)| format!("{who} in term {term}")).join(", ")
                 );
                 let wanted = Some((who, Term(term), yes));
-                t.same(answer(&sent), wanted, format!("{case}: the reply"));
+                t.same(answer(&sent), wanted, format!("{case}: the reply (to, term, granted)"));
                 let view = voter.view();
                 let seen = (view.current_term.0, view.voted_for);
-                t.same(seen, (term, vote), format!("{case}: term and vote"));
+                t.same(seen, (term, vote), format!("{case}: its state (term, vote)"));
             }
         }
     });
@@ -63,9 +67,9 @@ fn one_vote_in_a_term() {
 fn a_vote_does_not_depend_on_the_members_in_the_log() {
     grade("Figure 2", |t| {
         let cases: [(&str, &[Addr], Addr); 3] = [
-            ("S4 has joined, but S1's log does not say so yet", &THREE, S4),
-            ("S1 has become a voter, but its log does not say so yet", &[S2, S3], S2),
-            ("S1 has joined, and its log doesn't list any members yet", &[], S2),
+            ("S4 isn't in S1's list of servers", &THREE, S4),
+            ("S1 isn't in its own list of servers", &[S2, S3], S2),
+            ("S1's list of servers is empty", &[], S2),
         ];
         for (case, known, who) in cases {
             let mut voter = one(known, &[]);
@@ -73,16 +77,20 @@ fn a_vote_does_not_depend_on_the_members_in_the_log() {
             t.same(
                 answer(&sent),
                 Some((who, Term(1), true)),
-                format!("{case}: S1's reply to {who}, which may need this vote to win"),
+                format!(
+                    "{case}, but only the terms, the logs and S1's earlier vote may decide a \
+                     vote. S1's reply to {who} (to, term, granted)"
+                ),
             );
             t.same(voter.view().voted_for, Some(who), format!("{case}: its vote"));
         }
-        for (case, membership) in without(S1, S2) {
+        for (_, membership) in without(S1, S2) {
+            let absent = if membership.voters.contains(&S1) { S2 } else { S1 };
             let mut voter = One::boot(S1, with_entry(1, &THREE, membership));
             let sent = voter.hear(S2, request_vote(3, 1, 2));
             let text = format!(
-                "according to entry 1 of S1's log, {case}; S2 has a later entry at this index: \
-                 S1's reply to S2, which may need this vote to win"
+                "{absent} isn't in S1's list of voters, but only the terms, the logs and S1's \
+                 earlier vote may decide a vote. S1's reply to S2 (to, term, granted)"
             );
             t.same(answer(&sent), Some((S2, Term(3), true)), text);
         }
@@ -98,7 +106,11 @@ fn refusing_a_vote_does_not_change_the_election_timer() {
             t.check(voter.timer_reset, "a granted vote did not restart the election timer");
             let sent = voter.hear(S3, request_vote(term, 0, 0));
             let refused = Some((S3, Term(term), false));
-            t.same(answer(&sent), refused, "the reply to S3, after a vote for S2 in the same term");
+            t.same(
+                answer(&sent),
+                refused,
+                "the reply to S3, after a vote for S2 in the same term (to, term, granted)",
+            );
             t.check(!voter.timer_reset, "refusing a vote restarted the election timer");
         }
         // A later term does not prove that there is a leader, so a running timer continues.
@@ -143,7 +155,8 @@ fn a_candidate_asks_all_others() {
                 t.same(
                     seen,
                     Some((S2, term, false)),
-                    "the candidate's reply to another candidate in the same term",
+                    "the candidate's reply to another candidate in the same term (to, term, \
+                     granted)",
                 );
             }
         }
@@ -156,7 +169,7 @@ fn a_candidate_asks_all_others() {
         t.same(
             seen,
             wanted,
-            "a follower of S3 in term 1 starts an election: its role, term and leader",
+            "a follower of S3 in term 1 starts an election: its state (role, term, leader)",
         );
     });
 }
@@ -191,9 +204,10 @@ fn a_candidate_counts_servers_not_replies() {
                     }
                     let wins = mine.len() * 2 > servers.len();
                     let case = format!(
-                        "{} servers; a candidate in term 2 receives the replies {three:?} (voter, \
-                         term, granted); after the one from {who}",
-                        servers.len()
+                        "{} servers; a candidate is in term 2, and its requests are {}; after the \
+                         reply from {who}",
+                        servers.len(),
+                        three.map(describe_vote).join(", ")
                     );
                     let view = server.view();
                     t.same(view.leads(), wins, format!("{case}: whether it leads"));
@@ -217,6 +231,11 @@ fn a_candidate_counts_servers_not_replies() {
             "whether the only server of a cluster leads as soon as it starts an election",
         );
     });
+}
+
+fn describe_vote((voter, term, is_granted): (Addr, u64, bool)) -> String {
+    let verb = if is_granted { "granted" } else { "refused" };
+    format!("{verb} by {voter} in term {term}")
 }
 
 /// A follower, a candidate and a leader of term 1.
@@ -255,7 +274,7 @@ fn a_later_term_turns_any_server_into_a_follower() {
                     (format!("{part} in term 1 receives {what} from term 4"), server.view());
                 let seen = (view.role, view.current_term, view.voted_for);
                 let wanted = (Role::Follower, Term(4), voted);
-                t.same(seen, wanted, format!("{case}: its role, term and vote"));
+                t.same(seen, wanted, format!("{case}: its state (role, term, vote)"));
                 let leader = matches!(msg, Msg::AppendEntries(_)).then_some(S2);
                 t.same(view.leader_id, leader, format!("{case}: its leader"));
                 t.same(
@@ -305,7 +324,7 @@ fn an_old_term_changes_nothing() {
                 );
                 if let Msg::RequestVote(_) = msg {
                     let wanted = Some((S2, Term(5), false));
-                    t.same(answer(&sent), wanted, format!("{case}: its answer"));
+                    t.same(answer(&sent), wanted, format!("{case}: its reply (to, term, granted)"));
                 }
             }
         }
@@ -329,8 +348,8 @@ fn a_heartbeat_makes_its_sender_the_leader() {
                 seen,
                 wanted,
                 format!(
-                    "{part} receives a heartbeat from its own term: its role, term, leader and \
-                     vote"
+                    "{part} receives a heartbeat from its own term: its state (role, term, \
+                     leader, vote)"
                 ),
             );
             t.same(
@@ -346,7 +365,8 @@ fn a_heartbeat_makes_its_sender_the_leader() {
             t.same(
                 answer(&sent),
                 Some((sender, Term(1), yes)),
-                "the reply to a vote request after a heartbeat from the same term",
+                "the reply to a vote request after a heartbeat from the same term (to, term, \
+                 granted)",
             );
         }
     });

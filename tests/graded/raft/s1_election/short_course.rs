@@ -54,9 +54,9 @@ fn a_snapshot_counts_as_part_of_the_log() {
         for (index, term, yes) in [(3, 2, true), (2, 2, false), (9, 1, false)] {
             let sent = voter.clone().hear(S3, request_vote(4, index, term));
             let text = format!(
-                "S2's log ends at index 3 with term 2, but a snapshot has replaced its entries, so \
+                "S2's log ends at index 3 with term 2, but it no longer stores those entries, so \
                  only `last_index()` and `last_term()` know that. Its reply to a candidate whose \
-                 log ends at index {index} with term {term}"
+                 log ends at index {index} with term {term} (to, term, granted)"
             );
             t.same(answer(&sent), Some((S3, Term(4), yes)), text);
         }

@@ -33,7 +33,7 @@ fn three_servers_agree_on_a_log() {
                 "the reply from S2, which follows S1, to a command",
             );
             w.run_for(ms(3_500));
-            w.same(
+            w.same_leaders(
                 leaders(w, &THREE),
                 vec![(S1, Term(1))],
                 "the leaders after 3.5 s without faults",
@@ -121,7 +121,7 @@ fn an_entry_from_an_earlier_term_is_committed_along_with_a_new_one() {
             s3_comes_back(w);
             beat(w, S3);
             stand(w, S3);
-            w.same(
+            w.same_leaders(
                 leaders(w, &[S3]),
                 vec![],
                 "whether S3 leads even though it's missing the committed entry e4",
@@ -372,7 +372,11 @@ fn an_old_leaders_uncommitted_entries_are_replaced() {
             beat(w, S1);
             beat(w, S2);
             beat(w, S3);
-            w.same(leaders(w, &FIVE), vec![(S3, Term(3))], "S3 leads term 3");
+            w.same_leaders(
+                leaders(w, &FIVE),
+                vec![(S3, Term(3))],
+                "the leaders after S3's election for term 3",
+            );
             let wanted = ["e", "f"].map(String::from).to_vec();
             for server in FIVE {
                 w.same(commands(&see(w, server)), wanted.clone(), format!("{server}: its log"));

@@ -105,10 +105,10 @@ fn follower_case(
     let sent = follower.hear(S1, msg);
     let (after, proven) = figure_2(log, leader, prev, n);
     let case = || {
-        let noun = if n == 1 { "entry" } else { "entries" };
         format!(
-            "a follower with log {log:?} receives {n} {noun} after index {prev} from a leader \
-             with log {leader:?} and commit index {commit}"
+            "a follower with log {log:?} receives {} from a leader with log {leader:?} and commit \
+             index {commit}",
+            describe_request((prev, n))
         )
     };
     let view = follower.view();
@@ -126,18 +126,18 @@ fn follower_case(
             // the logs match.
             Some((_, told @ AppendResult::Conflict(_))) => (told, 0),
             other => {
-                let text = format!("{}: its answer is {}, not a conflict", case(), shown(&other));
+                let text = format!("{}: its reply is {}, not a conflict", case(), shown(&other));
                 return t.check(false, text);
             }
         },
     };
-    t.same(answer(&sent), Some((Term(4), result)), format!("{}: its answer", case()));
+    t.same(answer(&sent), Some((Term(4), result)), format!("{}: its reply (term, result)", case()));
     t.same(view.commit_index, Index(commits), format!("{}: its commit index", case()));
     let seen = (view.role, view.leader_id, view.current_term);
     t.same(
         seen,
         (Role::Follower, Some(S1), Term(4)),
-        format!("{}: its role, leader and term", case()),
+        format!("{}: its state (role, leader, term)", case()),
     );
 }
 
@@ -163,9 +163,10 @@ fn requests_arrive_in_any_order() {
                     }
                     let view = follower.view();
                     let case = format!(
-                        "a follower with log {log:?} receives from a leader with log {leader:?} \
-                         the requests {first:?}, then {second:?} (previous index, number of \
-                         entries)"
+                        "a follower with log {log:?} gets two requests from a leader with log \
+                         {leader:?}: {}, and then {}",
+                        describe_request(*first),
+                        describe_request(*second)
                     );
                     t.same(terms(&view), wanted, format!("{case}: its log"));
                     t.same(view.commit_index, Index(commit), format!("{case}: its commit index"));
@@ -176,17 +177,23 @@ fn requests_arrive_in_any_order() {
     });
 }
 
+fn describe_request((prev, n): (usize, usize)) -> String {
+    let noun = if n == 1 { "entry" } else { "entries" };
+    format!("{n} {noun} after index {prev}")
+}
+
 /// S1 leads term 3. S2 has a different entry at index 1, which says that S1 or S2 isn't a voter.
 fn a_leader_is_followed_whatever_the_log_says_of_it(t: &mut sim::Test) {
-    for (case, membership) in without(S2, S1) {
+    for (_, membership) in without(S2, S1) {
+        let absent = if membership.voters.contains(&S1) { S2 } else { S1 };
         let mut follower = One::boot(S2, with_entry(2, &THREE, membership));
         let sent = follower.hear(S1, append(3, (0, 0), entries(1, &[2]), 1));
         let case = format!(
-            "according to entry 1 of S2's log, {case}; S1, the leader of term 3, sends a \
-             different entry 1"
+            "{absent} isn't in S2's list of voters, but that's no reason to ignore a leader. S1 \
+             leads term 3 and sends a different entry 1"
         );
         let matches = Some((Term(3), AppendResult::Match(Index(1))));
-        t.same(answer(&sent), matches, format!("{case}: S2's reply"));
+        t.same(answer(&sent), matches, format!("{case}: S2's reply (term, result)"));
         t.same(terms(&follower.view()), vec![2], format!("{case}: S2's log"));
     }
 }
@@ -263,8 +270,8 @@ fn a_leader_only_counts_replies_from_its_own_term() {
                 seen,
                 wanted,
                 format!(
-                    "the leader's commit index and match indexes after replies from the earlier \
-                     term {term}"
+                    "the leader's state after replies from the earlier term {term} (commit index, \
+                     match indexes)"
                 ),
             );
         }
@@ -348,7 +355,11 @@ fn a_follower_with_any_log_catches_up() {
             t.same(commands(&b), commands(&a), format!("{case}: the follower's log at the end"));
             let seen = (a.commit_index, b.commit_index);
             let wanted = (a.last_index(), a.last_index());
-            t.same(seen, wanted, format!("{case}: both commit indexes at the end"));
+            t.same(
+                seen,
+                wanted,
+                format!("{case}: the commit indexes at the end (leader, follower)"),
+            );
         }
         a_long_log_is_sent_in_parts(t);
     });

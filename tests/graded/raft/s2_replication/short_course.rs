@@ -40,8 +40,8 @@ fn the_commit_index_never_decreases() {
         leader.hear(S2, matched(1, 3));
         let view = leader.view();
         t.check(view.membership.voters.contains(&S4), "S1 should have added S4 as a voter");
-        let text = "S1 committed entry 2, which two of three voters had. Then a fourth voter \
-             joined, so a majority only has entry 1. S1's commit index";
+        let text = "S1 committed entry 2, which two of three servers had. Then the cluster grew \
+             to four, so a majority only has entry 1. S1's commit index";
         t.same(view.commit_index, Index(2), text);
     });
 }

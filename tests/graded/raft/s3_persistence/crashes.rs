@@ -394,7 +394,7 @@ fn committed_entries_survive_when_a_majority_crashes() {
             }
             stand(w, S5);
             stand(w, S5);
-            w.same(
+            w.same_leaders(
                 leaders(w, &[S5]),
                 vec![],
                 "whether S5 leads even though it's missing a committed entry",
@@ -409,7 +409,7 @@ fn committed_entries_survive_when_a_majority_crashes() {
                 w.same(
                     seen,
                     (Index(7), 7),
-                    format!("{server}: its commit index, and the length of its log"),
+                    format!("the state of {server} (commit index, log length)"),
                 );
             }
         });

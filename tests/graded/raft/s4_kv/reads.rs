@@ -201,7 +201,7 @@ fn a_new_leader_that_has_committed_nothing(w: &mut Shop) {
     w.fire(S2, &ELECTION);
     pass(w, S2, S3, |msg| !is_full(msg));
     let view = see(w, S2);
-    w.expect(view.leads(), format!("S2 has S3's vote, but isn't the leader: {view:?}"));
+    w.expect(view.leads(), format!("S2 has S3's vote, but it's a {:?}", view.role));
 }
 
 #[test]
@@ -430,7 +430,7 @@ fn replies_from_an_earlier_term_do_not_confirm_a_read() {
                 w.run_for(ms(2));
             }
             let view = see(w, S1);
-            w.expect(view.leads(), format!("S1 didn't become the leader again: {view:?}"));
+            w.expect(view.leads(), format!("S1 should lead again, but it's a {:?}", view.role));
             // S1 is cut off, and S3 takes over and writes. Only then do the replies from term 1
             // arrive.
             w.isolate(S1);

@@ -283,11 +283,7 @@ fn a_store_serves_its_clients() {
             for server in THREE {
                 let seen = (shop(w, server).applied, x(w, server));
                 let wanted = (Index(9), Some("a b 1 2 3 4 5 6 ".into()));
-                w.same(
-                    seen,
-                    wanted,
-                    format!("{server}: the index of the last applied entry, and the value"),
-                );
+                w.same(seen, wanted, format!("the store of {server} (applied index, value)"));
             }
         });
     });

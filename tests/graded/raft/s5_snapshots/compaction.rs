@@ -16,8 +16,10 @@ fn logs_are_compacted_when_nothing_fails() {
                 w.expect(
                     short,
                     format!(
-                        "{server} takes a snapshot every 3 entries, but its log is still long: \
-                         {view:?}"
+                        "{server} takes a snapshot every 3 entries, but its snapshot ends at \
+                         entry {}, and its log has {} more",
+                        view.snapshot_index.0,
+                        view.log.len()
                     ),
                 );
             }

@@ -16,7 +16,8 @@ fn all_in_a_snapshot(t: &mut sim::Test) -> One {
     t.same(
         shape(&one),
         (3, 2, vec![]),
-        "S2's (snapshot index, snapshot term, log terms) when the whole log is in the snapshot",
+        "S2's log when the whole log is in the snapshot (snapshot index, snapshot term, log \
+         terms)",
     );
     one
 }
@@ -26,49 +27,50 @@ fn a_snapshot_replaces_a_prefix_of_the_log() {
     grade("G-I12 SnapshotLabel", |t| {
         let mut one = follower(&[1, 1, 2, 2, 3], 4);
         t.same(compact(&mut one, 2), vec![Ret::Compacted], "the reply to Compact");
-        let text = "the (snapshot index, snapshot term, log terms) for a snapshot up to entry 2";
+        let text = "the log for a snapshot up to entry 2 (snapshot index, snapshot term, log \
+             terms)";
         t.same(shape(&one), (2, 1, vec![2, 2, 3]), text);
         compact(&mut one, 3);
         t.same(
             shape(&one),
             (3, 2, vec![2, 3]),
-            "the (snapshot index, snapshot term, log terms) after a snapshot up to entry 3",
+            "the log after a snapshot up to entry 3 (snapshot index, snapshot term, log terms)",
         );
         compact(&mut one, 2);
         t.same(
             shape(&one),
             (3, 2, vec![2, 3]),
-            "the (snapshot index, snapshot term, log terms) after an image of entry 2, which is \
-             older than the snapshot",
+            "the log after an image of entry 2, which is older than the snapshot (snapshot index, \
+             snapshot term, log terms)",
         );
         compact(&mut one, 5);
         t.same(
             shape(&one),
             (3, 2, vec![2, 3]),
-            "the (snapshot index, snapshot term, log terms) after an image of entry 5, which \
-             isn't committed",
+            "the log after an image of entry 5, which isn't committed (snapshot index, snapshot \
+             term, log terms)",
         );
         compact(&mut one, 4);
         t.same(
             shape(&one),
             (4, 2, vec![3]),
-            "the (snapshot index, snapshot term, log terms) after a snapshot up to entry 4",
+            "the log after a snapshot up to entry 4 (snapshot index, snapshot term, log terms)",
         );
         one.hear(S1, append(3, (5, 3), Vec::new(), 5));
         compact(&mut one, 5);
         t.same(
             shape(&one),
             (5, 3, vec![]),
-            "the (snapshot index, snapshot term, log terms) after a snapshot up to entry 5, the \
-             last one",
+            "the log after a snapshot up to entry 5, the last one (snapshot index, snapshot term, \
+             log terms)",
         );
         let commit = one.view().commit_index;
         t.same(commit, Index(5), "the commit index after a snapshot of the whole log");
         let mut one = follower(&[1, 1, 2], 2);
         says(&mut one, piece((7, 2), 0, "abcd", false));
         compact(&mut one, 2);
-        let text = "the (snapshot index, snapshot term, log terms) when the server has also \
-             received the first chunk of a leader's snapshot";
+        let text = "the log when the server has also received the first chunk of a leader's \
+             snapshot (snapshot index, snapshot term, log terms)";
         t.same(shape(&one), (2, 1, vec![2]), text);
         // The log file must be shortened too, or it would grow forever.
         let cfg = Config::of_stage(5, THREE);
@@ -84,7 +86,7 @@ fn a_snapshot_replaces_a_prefix_of_the_log() {
         t.same(
             shape(&again),
             (2, 1, vec![2, 2, 3]),
-            "the (snapshot index, snapshot term, log terms) after a restart",
+            "the log after a restart (snapshot index, snapshot term, log terms)",
         );
     });
 }
@@ -115,8 +117,8 @@ fn the_term_of_the_snapshots_last_entry_is_known() {
         t.same(
             shape(&one),
             (3, 2, vec![3]),
-            "the (snapshot index, snapshot term, log terms) after a request that starts with \
-             entry 1",
+            "the log after a request that starts with entry 1 (snapshot index, snapshot term, log \
+             terms)",
         );
         // Acknowledged entries must be on disk, no matter where the request started.
         let cfg = Config::of_stage(5, THREE);
@@ -133,7 +135,13 @@ fn the_term_of_the_snapshots_last_entry_is_known() {
             );
             t.same(seen, Some(4), format!("{case}: the index that is acknowledged"));
             let again = One::boot_from(S2, cfg.clone(), one.files.clone());
-            t.same(shape(&again), (3, 2, vec![3]), format!("{case}: the log after a restart"));
+            t.same(
+                shape(&again),
+                (3, 2, vec![3]),
+                format!(
+                    "{case}: the log after a restart (snapshot index, snapshot term, log terms)"
+                ),
+            );
         }
         a_conflict_reaches_back_into_the_snapshot(t);
     });
@@ -161,8 +169,8 @@ fn a_conflict_reaches_back_into_the_snapshot(t: &mut sim::Test) {
             }
         }
     }
-    let text =
-        "S3's snapshot and log at the end, when its entries differed from the leader's snapshot";
+    let text = "S3's final log, when its entries differed from the leader's snapshot (snapshot \
+         index, snapshot term, log terms)";
     t.same(shape(&follower), (4, 2, vec![3, 4]), text);
 }
 
@@ -201,8 +209,8 @@ fn the_snapshots_last_entry_counts_in_elections() {
         t.same(
             asks,
             wanted,
-            "the last index and term in a vote request, when the candidate's log is in its \
-             snapshot",
+            "the end of the log in a vote request, when the candidate's log is in its snapshot \
+             (index, term)",
         );
     });
 }
@@ -242,7 +250,7 @@ fn chunks_arrive_in_any_order() {
         t.same(
             shape(&one),
             (0, 0, vec![1]),
-            "the (snapshot index, snapshot term, log terms) before all chunks have arrived",
+            "the log before all chunks have arrived (snapshot index, snapshot term, log terms)",
         );
         t.same(
             says(&mut one, piece((7, 2), 4, "efgh", false)),
@@ -265,13 +273,13 @@ fn chunks_arrive_in_any_order() {
         t.same(
             shape(&one),
             (7, 2, vec![]),
-            "the (snapshot index, snapshot term, log terms) after all chunks",
+            "the log after all chunks (snapshot index, snapshot term, log terms)",
         );
         let view = one.view();
         t.same(
             (view.commit_index, view.last_applied),
             (Index(7), Index(7)),
-            "the commit index and the applied index after all chunks",
+            "the state after all chunks (commit index, applied index)",
         );
         let again = says(&mut one, piece((7, 2), 8, "ij", true));
         t.same(
@@ -282,7 +290,7 @@ fn chunks_arrive_in_any_order() {
         t.same(
             shape(&one),
             (7, 2, vec![]),
-            "the (snapshot index, snapshot term, log terms) after this duplicate",
+            "the log after this duplicate (snapshot index, snapshot term, log terms)",
         );
     });
 }
@@ -304,7 +312,7 @@ fn chunks_of_two_snapshots_are_not_mixed() {
         t.same(
             shape(&one),
             (9, 2, vec![]),
-            "the (snapshot index, snapshot term, log terms) after the newer snapshot",
+            "the log after the newer snapshot (snapshot index, snapshot term, log terms)",
         );
         let mut one = follower(&[1], 0);
         says(&mut one, piece((7, 2), 0, "abcd", false));
@@ -317,7 +325,7 @@ fn chunks_of_two_snapshots_are_not_mixed() {
         t.same(
             shape(&one),
             (0, 0, vec![1]),
-            "the (snapshot index, snapshot term, log terms) after chunks of two snapshots",
+            "the log after chunks of two snapshots (snapshot index, snapshot term, log terms)",
         );
         // The next term's leader sends a snapshot up to the same entry, but its bytes may be
         // different.
@@ -358,7 +366,7 @@ fn a_snapshot_without_new_entries_changes_nothing() {
         t.same(
             shape(&one),
             (3, 2, vec![3]),
-            "the server's own (snapshot index, snapshot term, log terms)",
+            "the server's own log (snapshot index, snapshot term, log terms)",
         );
         let before = one.view();
         let said = says(&mut one, piece((2, 2), 0, "old", true));
@@ -430,15 +438,15 @@ fn entries_after_a_matching_snapshot_stay() {
         t.same(
             shape(&one),
             (3, 2, vec![]),
-            "the (snapshot index, snapshot term, log terms) when entry 3's term differed from the \
-             snapshot's",
+            "the log when entry 3's term differed from the snapshot's (snapshot index, snapshot \
+             term, log terms)",
         );
         let mut one = follower(&[1, 2], 1);
         says(&mut one, piece((3, 2), 0, "three", true));
         t.same(
             shape(&one),
             (3, 2, vec![]),
-            "the (snapshot index, snapshot term, log terms) when the log ended before entry 3",
+            "the log when the log ended before entry 3 (snapshot index, snapshot term, log terms)",
         );
         // A follower may be missing entries when the first chunk arrives, but have them all by the
         // last one.
@@ -493,8 +501,7 @@ fn a_snapshots_label_contains_the_members() {
         if changed.view().membership.has(S5) {
             labels_follow_the_changes(t);
         }
-        let text =
-            "the last index and the number of voters in the label of the snapshot that S3 gets";
+        let text = "the label of the snapshot that S3 gets (last index, number of voters)";
         let leader = all_in_a_snapshot(t);
         t.same(sent_by(leader, S3), Some((3, 3)), text);
     });

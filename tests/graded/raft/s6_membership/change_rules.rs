@@ -406,14 +406,13 @@ fn a_leader_completes_its_own_removal() {
         t.same(
             both_have(2),
             (Index(2), true),
-            "S1 removes itself: its commit index, and whether it leads, when the entry before \
-             the removal is committed",
+            "S1 removes itself: its state when the entry before the removal is committed (commit \
+             index, leads)",
         );
         t.same(
             both_have(3),
             (Index(3), false),
-            "S1 removes itself: its commit index, and whether it leads, when the removal is \
-             committed",
+            "S1 removes itself: its state when the removal is committed (commit index, leads)",
         );
         let done = matches!(one.answer(removal), Some(Ret::Changed { .. }));
         t.same(done, true, "whether S1's removal of itself is answered with Changed");

@@ -21,7 +21,7 @@ fn a_server_is_added_and_another_leaves() {
                 w.same(
                     seen,
                     (vec![S1, S3, S4], Index(6)),
-                    format!("{server}: the voters, and its commit index"),
+                    format!("the state of {server} (voters, commit index)"),
                 );
             }
         });
@@ -227,7 +227,7 @@ fn after_a_restart_the_members_are_those_in_the_log() {
                 w.restart(a);
             }
             lead_or_not(w, S2);
-            w.same(
+            w.same_leaders(
                 leaders(w, &[S2]),
                 vec![],
                 "whether S2 leads when it can only reach one of the four other voters",
@@ -247,7 +247,7 @@ fn after_a_restart_the_members_are_those_in_the_log() {
 
 #[test]
 fn a_leader_that_leaves_does_not_count_itself() {
-    grade("G-I4, G-I5", |t| {
+    grade("G-I4 LeaderCompleteness", |t| {
         t.script(&members(&FOUR, &[]), all(), |w| {
             elect(w, S1);
             propose(w, S1, "a");
@@ -315,7 +315,11 @@ fn a_removed_leader_steps_down() {
                     answer = shown(&answer)
                 ),
             );
-            w.same(leaders(w, &[S1]), vec![], "whether S1 leads after its removal");
+            w.same_leaders(
+                leaders(w, &[S1]),
+                vec![],
+                "S1 should step down after its removal. The leader",
+            );
             let more = w.op(S1, Op::Propose("b".into()));
             let answer = w.answer(more).cloned();
             let gone = matches!(answer, Some(Ret::NotLeader { .. }));

@@ -12,7 +12,11 @@ fn a_leader_hands_over_its_leadership() {
             let id = w.op(S1, Op::Transfer(S2));
             w.run_for(MOMENT);
             beat(w, S1);
-            w.same(leaders(w, &THREE), vec![(S2, Term(2))], "the leader after a transfer to S2");
+            w.same_leaders(
+                leaders(w, &THREE),
+                vec![(S2, Term(2))],
+                "the leader after a transfer to S2",
+            );
             w.same(w.answer(id).cloned(), Some(Ret::Transferred), "the reply to the transfer");
             propose(w, S2, "b");
             beat(w, S2);
@@ -47,7 +51,7 @@ fn the_next_leader_gets_the_whole_log_first() {
             for _ in 0..3 {
                 beat(w, S1);
             }
-            w.same(
+            w.same_leaders(
                 leaders(w, &THREE),
                 vec![(S2, Term(2))],
                 "the leader after a transfer to S2, which first had to catch up",

@@ -50,11 +50,10 @@ pub fn a_membership_goes_with_its_entry(t: &mut sim::Test) {
             log.push(four.clone());
             log.extend(entries(at + 1, &[2][..behind]));
             follower.hear(S1, append(2, (0, 0), log, 0));
-            let case = format!(
-                "entry {at} lists four members, and {behind} entries follow it: the members"
-            );
+            let case = format!("entry {at} of {} lists four members", before + 1 + behind);
             let seen = |one: &One| (one.view().membership, one.view().membership_index);
-            t.same(seen(&follower), (of(&FIVE[..4]), Index(at)), case.clone());
+            let text = format!("{case}. The membership (members, from entry)");
+            t.same(seen(&follower), (of(&FIVE[..4]), Index(at)), text);
             for from in 0..=before as u64 {
                 // An entry after `from` conflicts: the one with the membership, or one before it.
                 let mut follower = follower.clone();
@@ -65,8 +64,9 @@ pub fn a_membership_goes_with_its_entry(t: &mut sim::Test) {
                     seen(&follower),
                     (of(&THREE), Index(0)),
                     format!(
-                        "{case}, after the leader of term 3 sent a different entry for index \
-                         {from} + 1"
+                        "{case}, and a new leader replaces entry {}. Deleting an entry also has \
+                         to undo what it set up. The membership (members, from entry)",
+                        from + 1
                     ),
                 );
             }
@@ -127,8 +127,7 @@ pub fn a_leader_commits_nothing_alone(t: &mut sim::Test) {
     leader.hear(S2, vote(2, true));
     leader.ask(Op::Propose("new".into()));
     let seen = (leader.view().leads(), leader.view().commit_index);
-    let text =
-        "whether S1 leads, and its commit index, when S2 is the only voter and has no entry yet";
+    let text = "S1's state when S2 is the only voter and has no entry yet (leads, commit index)";
     t.same(seen, (true, Index(0)), text);
 }
 

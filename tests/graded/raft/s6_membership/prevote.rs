@@ -43,7 +43,7 @@ fn a_server_asks_before_it_starts_an_election() {
         t.same(
             (view.current_term, view.role),
             (Term(2), Role::PreCandidate),
-            "S2's term and role while it asks for pre-votes",
+            "S2's state while it asks for pre-votes (term, role)",
         );
         t.same(
             one.waits_for(ELECTION),
@@ -282,7 +282,11 @@ fn a_server_with_a_working_leader_does_not_vote_for_anyone_else() {
         one.hear(S1, append(3, (0, 0), Vec::new(), 0));
         one.hear(S3, pre_voted(5, false));
         let seen = (one.view().current_term, one.view().leader_id);
-        t.same(seen, (Term(5), None), "S2's term and leader after a rejection from S3 in term 5");
+        t.same(
+            seen,
+            (Term(5), None),
+            "S2's state after a rejection from S3 in term 5 (term, leader)",
+        );
         let answer = said(one.hear(S3, pre_vote(6, (9, 5))));
         let text = "the reply to a pre-vote right after a heartbeat from S1, which leads an \
              earlier term (granted, term)";

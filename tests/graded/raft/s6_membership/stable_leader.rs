@@ -4,7 +4,7 @@ use super::*;
 
 #[test]
 fn only_voters_count_toward_a_majority() {
-    grade("G-I8, G-I10", |t| {
+    grade("G-I8 Linearizable, G-I10 StableLeader", |t| {
         let mut one = leader_with_learners();
         one.wait(AFTER_LEASE);
         let sent = one.fire(HEARTBEAT);
@@ -44,8 +44,8 @@ fn only_voters_count_toward_a_majority() {
             let mut one = leaving();
             one.run(A_WHILE, heard, 1);
             let text = format!(
-                "S1 removes itself: whether it still leads when only {heard:?}, out of S2, S3 and \
-                 S4, have answered"
+                "S1 is removing itself, so only S2, S3 and S4 count in its quorum check. Whether \
+                 it still leads when it only hears from {heard:?}"
             );
             t.same(one.view().leads(), stays, text);
         }
@@ -148,7 +148,11 @@ fn a_leader_that_works_stays_the_leader() {
                 propose(w, S1, &format!("{n}"));
             }
             w.run_for(ms(100));
-            w.same(leaders(w, &FIVE), vec![(S1, term)], "the leaders after 3 s without faults");
+            w.same_leaders(
+                leaders(w, &FIVE),
+                vec![(S1, term)],
+                "the leaders after 3 s without faults",
+            );
             w.same(see(w, S5).commit_index, Index(21), "S5's commit index");
         });
     });
@@ -173,12 +177,20 @@ fn a_server_that_returns_does_not_depose_the_leader() {
                 for n in 0..20 {
                     w.run_for(ms(150));
                     let leads = leaders(w, &[S1]);
-                    w.same(leads, vec![(S1, term)], "whether S1 still leads when it can reach S2");
+                    w.same_leaders(
+                        leads,
+                        vec![(S1, term)],
+                        "S1 can still reach S2, so it should keep leading. The leader",
+                    );
                     propose(w, S1, &format!("{n}"));
                 }
                 w.heal();
                 w.run_for(ms(1_500));
-                w.same(leaders(w, &THREE), vec![(S1, term)], "the leaders after S3 has returned");
+                w.same_leaders(
+                    leaders(w, &THREE),
+                    vec![(S1, term)],
+                    "the leaders after S3 has returned",
+                );
                 w.same(
                     see(w, S3).commit_index,
                     Index(21),
@@ -205,7 +217,7 @@ fn a_removed_server_does_not_depose_the_leader() {
             w.heal();
             for _ in 0..10 {
                 w.run_for(ms(200));
-                w.same(
+                w.same_leaders(
                     leaders(w, &FOUR),
                     vec![(S1, term)],
                     "the leaders after S4, which was removed, has returned",
@@ -307,9 +319,9 @@ fn a_leader_that_gets_no_replies_steps_down_in_time() {
             w.isolate(S1);
             // S1 still got answers in the present interval. In the next one, no server answers.
             w.run_for(ms(310));
-            let text = "whether S1 leads after 310 ms without a reply, when the minimum election \
-                 timeout is 150 ms";
-            w.same(leaders(w, &[S1]), vec![], text);
+            let text = "S1 should step down after 310 ms without a reply, because the minimum \
+                 election timeout is 150 ms. The leader";
+            w.same_leaders(leaders(w, &[S1]), vec![], text);
         });
     });
 }
@@ -465,7 +477,7 @@ fn no_leader_if_only_a_server_with_an_old_log_reaches_the_others() {
                 }
             }
             w.run_for(ms(230));
-            w.same(
+            w.same_leaders(
                 leaders(w, &FIVE),
                 Vec::new(),
                 "the leaders, when only S5 reaches the others, and its log is too old to win",

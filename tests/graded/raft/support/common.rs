@@ -8,6 +8,7 @@
 mod alone;
 mod busy;
 mod lively;
+pub mod named;
 mod one;
 mod plain;
 mod show;
@@ -19,7 +20,7 @@ pub use busy::{Busy, Deeds};
 pub use invariants::*;
 pub use lively::Lively;
 pub use one::One;
-pub use plain::{Compare, Plain, same, shown};
+pub use plain::{Compare, Leaders, Plain, same, shown};
 pub use show::show;
 pub use store::*;
 
@@ -350,8 +351,8 @@ pub fn elect<N: Server>(w: &mut Script<N>, server: Addr) -> Term {
     w.expect(
         view.leads(),
         format!(
-            "S{} started an election that it should win, but it isn't the leader: {view:?}",
-            server.0
+            "S{} started an election that it should win, but it's a {:?} in term {}",
+            server.0, view.role, view.current_term.0
         ),
     );
     view.current_term
@@ -371,7 +372,7 @@ pub fn lead<N: Server>(w: &mut Script<N>, server: Addr, term: u64) {
         w.run_for(MOMENT);
     }
     let seen = leaders(w, &[server]);
-    w.same(
+    w.same_leaders(
         seen,
         vec![(server, Term(term))],
         format!("the leader after S{} has started several elections", server.0),

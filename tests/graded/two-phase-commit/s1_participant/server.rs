@@ -24,7 +24,11 @@ pub fn every_operation_gets_its_reply(t: &mut Test) {
     ];
     for (number, (n, request, reply, what)) in (1..).zip(cases) {
         let replies = served.op(number, tx(n), request);
-        t.check_eq(replies, vec![(number, reply)], format!("what `on_op` replies to {what}"));
+        t.check_eq(
+            replies,
+            vec![(number, reply)],
+            format!("what `on_op` replies to {what} (operation, reply)"),
+        );
     }
 }
 

@@ -163,6 +163,6 @@ pub fn a_row_names_the_last_writer(t: &mut Test) {
             }
             _ => None,
         };
-        w.expect_eq(replied, Some((2, wanted)), "the reply's `step`, and each row's `writer`");
+        w.expect_eq(replied, Some((2, wanted)), "the reply (step, each row's writer)");
     });
 }

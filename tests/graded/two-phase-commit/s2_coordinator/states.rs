@@ -57,7 +57,8 @@ pub fn a_transaction_is_listed_from_its_start(t: &mut Test) {
         let syncs = w.count_syncs(COORDINATOR);
         let said = result_of(w, Op::Commit(gids[0], BTreeSet::new()));
         w.expect_eq(said, Some(Outcome::Committed), "the result of a commit without participants");
-        let text = "nobody needs to hear a commit without participants. `committed`, and its syncs";
+        let text = "nobody needs to hear a commit without participants. The coordinator \
+             (committed, syncs)";
         w.expect_eq((unfinished(w), w.count_syncs(COORDINATOR) - syncs), (vec![], 0), text);
 
         for op in [Op::Ask(A, Msg::Inquiry(gids[0])), Op::Say(A, Msg::Inquiry(gids[0]))] {

@@ -94,7 +94,7 @@ pub fn ended_work_is_dropped(t: &mut Test) {
         w.expect_eq(
             (bank.branches, bank.waiting),
             (vec![], vec![]),
-            "all transactions have ended. The remaining branches and waiting work",
+            "all transactions have ended. What's left in the bank (branches, waiting work)",
         );
     });
 }

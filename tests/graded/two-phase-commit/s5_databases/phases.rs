@@ -40,7 +40,7 @@ pub fn a_copy_gets_no_early_vote(t: &mut Test) {
             w.expect_eq(
                 count_votes(w, tx(1)),
                 (0, 0),
-                "the database hasn't replied yet. The driver's (yes votes, other votes)",
+                "the database hasn't replied yet. The driver's votes (yes, other)",
             );
         }
 
@@ -64,7 +64,7 @@ pub fn a_copy_gets_no_early_vote(t: &mut Test) {
             count_votes(w, tx(1)),
             (0, 0),
             "the database may have prepared the transaction, and the driver is asked again. Its \
-             (yes votes, other votes)",
+             votes (yes, other)",
         );
     });
 }

@@ -12,7 +12,7 @@ use dist_raft::{
 use node::{Addr, LocalTime, Node};
 use sim::{Script, Test};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{Debug, Display};
+use std::fmt::{self, Debug, Display};
 
 /// A value that can be encoded as numbers.
 pub trait Plain {
@@ -32,9 +32,21 @@ pub fn same<T: Plain + ?Sized>(a: &T, b: &T) -> bool {
 
 /// Replaces `Test::check_eq` and `Script::expect_eq` for the lab's values.
 pub trait Compare {
-    /// Fails the test if the two values differ. Counts as a check.
+    /// Fails the test if the two values differ. Counts as a check. The message can label the values
+    /// in a tuple, as for `Test::check_eq`.
     #[track_caller]
     fn same<T: Plain + Debug>(&mut self, seen: T, wanted: T, message: impl Display);
+
+    /// Compares two results of [`leaders`](super::leaders).
+    #[track_caller]
+    fn same_leaders(
+        &mut self,
+        seen: Vec<(Addr, Term)>,
+        wanted: Vec<(Addr, Term)>,
+        message: impl Display,
+    ) {
+        self.same(Leaders(&seen), Leaders(&wanted), message);
+    }
 }
 
 impl Compare for Test {
@@ -51,8 +63,33 @@ impl<N: Node> Compare for Script<N> {
     }
 }
 
-fn describe_mismatch(message: impl Display, seen: &impl Debug, wanted: &impl Debug) -> String {
-    format!("{message}: seen {}, wanted {}", shown(seen), shown(wanted))
+fn describe_mismatch(
+    message: impl Display,
+    seen: &impl Debug,
+    wanted: &impl Debug,
+) -> impl Display {
+    // A test makes thousands of comparisons, so we only format one that fails.
+    fmt::from_fn(move |f| {
+        let message = message.to_string();
+        f.write_str(&sim::internal::describe_mismatch(&message, &shown(seen), &shown(wanted)))
+    })
+}
+
+/// Servers that lead, with their terms. A failure shows them as "S1 in term 1 and S2 in term 2".
+pub struct Leaders<'a>(pub &'a [(Addr, Term)]);
+
+impl Debug for Leaders<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let leaders: Vec<String> =
+            self.0.iter().map(|(server, term)| format!("{server} in term {}", term.0)).collect();
+        if leaders.is_empty() { f.write_str("nobody") } else { f.write_str(&leaders.join(" and ")) }
+    }
+}
+
+impl Plain for Leaders<'_> {
+    fn put(&self, to: &mut Vec<u64>) {
+        self.0.put(to);
+    }
 }
 
 /// Formats a value like `Debug`, but shows `Some(x)` as "x" and `None` as "nothing".

@@ -85,7 +85,11 @@ pub fn labels_follow_the_changes(t: &mut sim::Test) {
     };
     m.membership = Membership::of(FIVE);
     one.hear(S1, Msg::InstallSnapshot(m));
-    t.same(shape(&one), (7, 2, vec![]), "the (snapshot index, snapshot term, log terms)");
+    t.same(
+        shape(&one),
+        (7, 2, vec![]),
+        "the log after the snapshot (snapshot index, snapshot term, log terms)",
+    );
     t.same(voters(&one), 5, "the number of voters after a snapshot that lists five");
     a_membership_goes_with_the_log(t);
     a_snapshot_is_sent_with_its_own_membership(t);
@@ -139,7 +143,7 @@ fn a_snapshot_is_sent_with_its_own_membership(t: &mut sim::Test) {
     log.push(config(&FIVE, 1));
     leader.hear(S1, append(3, (0, 0), log, 4));
     compact(&mut leader, 3);
-    let text = "the last index and the number of voters in the label of the snapshot that S5 gets";
+    let text = "the label of the snapshot that S5 gets (last index, number of voters)";
     t.same(sent_by(leader, S5), Some((3, 4)), text);
     // S2 started with three voters. A leader sends it a snapshot up to entry 7, which lists five.
     let mut leader = server(S2);
@@ -148,8 +152,8 @@ fn a_snapshot_is_sent_with_its_own_membership(t: &mut sim::Test) {
     };
     m.membership = Membership::of(FIVE);
     leader.hear(S1, Msg::InstallSnapshot(m));
-    let text = "the last index and the number of voters in the label, when S2 sends a snapshot \
-         that it got from S1";
+    let text = "the label, when S2 sends a snapshot that it got from S1 (last index, number of \
+         voters)";
     t.same(sent_by(leader, S5), Some((7, 5)), text);
 }
 
@@ -215,7 +219,7 @@ fn a_snapshot_replaces_the_members(t: &mut sim::Test) {
     m.membership = after.clone();
     one.hear(S1, Msg::InstallSnapshot(m));
 
-    let text = "S1, S2 and S3 were voters, and S4 was a learner. Then S2 installed a \
-         snapshot in which S4 has replaced S3. Its members";
+    let text = "S2 installed a snapshot whose list of members has S4 in place of S3. That list \
+         has to replace S2's own. Its members";
     t.same(one.view().membership, after, text);
 }
