@@ -2,7 +2,7 @@
 
 use crate::output::report;
 use crate::text::{read_chapter, task_in_heading};
-use crate::{diffs, foreign, generated, hunts, layout, routes, tasks};
+use crate::{diffs, foreign, generated, hunts, invariants, layout, routes, tasks};
 use lab_base::error::Error;
 use lab_core::source::{backup, learner_sources};
 use lab_core::workbook::Workbook;
@@ -22,6 +22,7 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
     tasks::check_diffs(workbook, lab)?;
     ok &= check_points(workbook, lab);
     ok &= check_task_list(workbook, lab)?;
+    ok &= invariants::check(workbook, lab)?;
     ok &= routes::check_manifest(workbook, lab)?;
     ok &= check_own_tests(workbook, lab);
     ok &= layout::check(workbook, lab)?;

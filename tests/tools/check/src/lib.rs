@@ -24,6 +24,7 @@ mod foreign;
 mod further;
 mod generated;
 mod hunts;
+mod invariants;
 mod kills;
 mod lab_files;
 mod layout;
