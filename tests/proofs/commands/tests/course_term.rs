@@ -146,7 +146,8 @@ fn a_handout_from_a_newer_release_has_to_bring_every_lab() {
 fn a_handout_with_another_simulator_has_to_bring_every_lab_too() {
     let copy = Copy::of_the_workbook("term_pulled");
     hand_out(&copy, "term_pulled_out", "toy");
-    copy.write("tests/sim/src/added.rs", "");
+    let simulator = "tests/sim/src/lib.rs";
+    copy.write(simulator, &(copy.read(simulator) + "// Changed.\n"));
 
     hand_out(&copy, "term_pulled_next", "nasty")
         .lab("update ../term_pulled_out")

@@ -94,6 +94,7 @@ fn only_the_behaviour_gives_the_bug_away() {
         "fn test_",
         "does_not_matter",
         "s1_sum.rs",
+        "Look in",
         "warning",
         "best",
         "Task",

@@ -24,6 +24,7 @@ mod course_rust;
 mod course_sandbox;
 mod course_submissions;
 mod course_term;
+mod diagnosis;
 mod doctor;
 mod editor;
 mod evidence;

@@ -4,6 +4,7 @@
 
 #![cfg(unix)]
 
+mod diagnosis;
 mod terminal;
 
 use crate::support::Said;
@@ -151,17 +152,17 @@ fn first_stage_names_a_helper_and_never_shows_its_probe() {
         let text = format!("{}{}", output.err, output.out);
         assert!(!text.contains("probe"), "{text}");
         assert!(text.contains("2 passed, 1 failed"), "{text}");
+        let replay = Said::of(laptop.cargo_lab("replay --at 5").output().unwrap());
+        assert!(replay.out.contains("shouldRetry"), "{replay:?}");
         text
     };
 
     // The name causes a warning, which quotes the line that has the probe.
     let text = test_with("fn shouldRetry() {}\n");
     assert!(text.contains("| fn shouldRetry() {}"), "{text}");
-    assert!(text.contains("also runs: shouldRetry"), "{text}");
 
     // An inner attribute has to come before the probe.
-    let text = test_with("fn shouldRetry() {\n#![allow(unused)]\n}\n");
-    assert!(text.contains("also runs: shouldRetry"), "{text}");
+    test_with("fn shouldRetry() {\n#![allow(unused)]\n}\n");
 }
 
 #[test]

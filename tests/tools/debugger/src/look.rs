@@ -19,9 +19,9 @@
 //! | [`tasks`] | the service calls that led up to a response or a write in async code |
 //! | [`livelock`] | a field that's set and undone over and over |
 //!
-//! [`own_code`] isn't a rule. It swaps steps that didn't run any of the failed stage's functions
-//! for steps that did. Before you add a rule for a bug in a lab with tasks, check whether that
-//! already finds it.
+//! [`own_code`] isn't a rule. It adds the step in which the faulty function first goes wrong, which
+//! `cargo lab` finds by experiment. Before you add a rule for a bug in a lab with tasks, check
+//! whether that already finds it.
 //!
 //! # Adding a rule
 //!

@@ -24,17 +24,13 @@ use crate::describe::Describer;
 use crate::focus::{Focus, Operation};
 use crate::format::Kind;
 use crate::look::{Finding, findings, shown_count};
-use crate::outline::Function;
 use crate::run::{Run, name_of};
 use crate::words::format_time;
 use lines::LineLayout;
 use serde::Serialize;
-use std::collections::BTreeSet;
 
 /// These invariants compare several runs, so no step of a single run can show the mistake.
 const CROSS_RUN_INVARIANTS: [&str; 2] = ["determinism", "independent clones"];
-/// The lines below "Look at". Four steps take up to eight, and the rest can list their functions.
-const MAX_LINES: usize = 10;
 /// If the violation names more operations than this, only the last ones are listed.
 const MAX_OPERATIONS: usize = 6;
 /// The width of a request or a response in the list of operations.
@@ -67,9 +63,6 @@ pub struct Pointer {
     pub place: String,
     /// The full `file:line` for `place`, or an empty string if we don't know one.
     pub location: String,
-    /// The other functions of the failed stage that it ran, unless another entry names them or
-    /// there's no room.
-    pub functions: Vec<String>,
 }
 
 /// One fault of the run.
@@ -146,37 +139,13 @@ fn pointers(describer: Describer<'_>, findings: &[Finding], shows_times: bool) -
     }
 
     let mut shown = findings[..shown_count(findings)].to_vec();
+    // Until the first wrong step, the run is the same as one that passes.
+    shown.retain(|finding| Some(finding.step) >= describer.run.file().first_wrong_step);
     shown.sort_by_key(|finding| finding.step);
     let layout = LineLayout::for_numbers(shown.iter().map(|finding| finding.step + 1));
-    let (mut pointers, targets): (Vec<_>, Vec<_>) = (0..shown.len())
+    (0..shown.len())
         .map(|i| sentence::pointer(describer, &shown[i], &shown[..i], shows_times, layout))
-        .unzip();
-
-    list_other_functions(describer.run, &mut pointers, &targets, layout);
-    pointers
-}
-
-/// Uses the spare lines to name the stage's functions that the steps ran, apart from the `targets`
-/// that they already point to. The steps that are closest to the failure go first.
-fn list_other_functions(
-    run: &Run,
-    pointers: &mut [Pointer],
-    targets: &[Option<&Function>],
-    layout: LineLayout,
-) {
-    let mut lines: usize = pointers.iter().map(|pointer| layout.height(pointer)).sum();
-    let mut named: BTreeSet<&Function> = targets.iter().copied().flatten().collect();
-    for pointer in pointers.iter_mut().rev() {
-        if lines >= MAX_LINES {
-            return;
-        }
-        for function in run.stage_functions(pointer.number - 1) {
-            if named.insert(function) {
-                pointer.functions.push(function.name.clone());
-            }
-        }
-        lines += usize::from(!pointer.functions.is_empty());
-    }
+        .collect()
 }
 
 fn listed_faults(describer: Describer<'_>) -> Vec<ListedFault> {

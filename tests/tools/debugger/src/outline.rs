@@ -17,8 +17,9 @@ pub struct Function {
     pub last_line: usize,
     /// What to call it, such as `advance_commit` or `Walk::next`.
     pub name: String,
-    /// Whether it belongs to the stage whose test failed.
-    pub is_in_stage: bool,
+    /// Whether the mistake is likely to be in it. Until `cargo lab` has found the faulty function,
+    /// that's true of all functions of the stage whose test failed.
+    pub is_suspect: bool,
     /// The name of each field that it changes directly, and the line that does it.
     pub writes: Vec<(String, usize)>,
 }

@@ -2,7 +2,7 @@
 
 use crate::outline::Function;
 use crate::{Trace, TraceError};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 /// A trace, together with what `cargo lab` knows about the code that made it.
 #[derive(Clone, Debug)]
@@ -12,31 +12,45 @@ pub struct TraceFile {
     /// The functions that the learner wrote. The simulator leaves this empty, and `cargo lab` fills
     /// it in.
     pub outline: Vec<Function>,
+    /// The step in which the faulty function first goes wrong, if `cargo lab` has found it.
+    pub first_wrong_step: Option<usize>,
 }
 
 /// The members of a trace file that aren't part of the [`Trace`].
-#[derive(Deserialize)]
+#[derive(Serialize, Deserialize)]
 struct Extras {
     #[serde(default)]
     outline: Vec<Function>,
+    first_wrong_step: Option<usize>,
 }
 
 impl TraceFile {
     /// Parses a trace file.
     pub fn from_json(text: &str) -> Result<TraceFile, TraceError> {
         let trace = Trace::from_json(text)?;
-        let Extras { outline } =
-            serde_json::from_str(text).map_err(|error| TraceError::Json(error.to_string()))?;
-        Ok(TraceFile { trace, outline })
+        let Extras {
+            outline,
+            first_wrong_step,
+        } = serde_json::from_str(text).map_err(|error| TraceError::Json(error.to_string()))?;
+        Ok(TraceFile {
+            trace,
+            outline,
+            first_wrong_step,
+        })
     }
 
-    /// Serializes the trace and the outline as one file.
+    /// Serializes everything as one file.
     pub fn to_json(&self) -> String {
         let json = self.trace.to_json();
         if self.outline.is_empty() {
             return json;
         }
-        let outline = serde_json::to_string(&self.outline).expect("an outline is plain data");
-        json.replacen('{', &format!("{{\"outline\":{outline},"), 1)
+        let extras = Extras {
+            outline: self.outline.clone(),
+            first_wrong_step: self.first_wrong_step,
+        };
+        let extras = serde_json::to_string(&extras).expect("an outline is plain data");
+        let members = extras.strip_suffix('}').unwrap_or_default();
+        json.replacen('{', &format!("{members},"), 1)
     }
 }

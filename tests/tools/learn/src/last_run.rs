@@ -7,10 +7,12 @@
 mod outline;
 
 use crate::args::StepFilter;
+use crate::diagnosis::stored::Stored;
 use lab_base::error::Error;
 use lab_base::style;
 use lab_core::build::paths;
 use lab_core::console;
+use lab_core::exec::temporary;
 use lab_core::report::readable::print_wrapped;
 use lab_core::run::trace::{failures_dir, remove_stale};
 use lab_core::workbook::{Workbook, durable};
@@ -19,7 +21,8 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-fn trace_path(workbook: &Workbook, name: &str) -> Result<PathBuf, Error> {
+/// Returns the path of the JSON file `name` in `.lab/traces`, and creates that directory.
+pub fn trace_path(workbook: &Workbook, name: &str) -> Result<PathBuf, Error> {
     let dir = workbook.own_folder().join("traces");
     fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
     Ok(dir.join(name).with_extension("json"))
@@ -75,7 +78,8 @@ pub fn record<T>(
     workbook: &Workbook,
     run: impl FnOnce(&Path) -> Result<T, Error>,
 ) -> Result<(T, Option<TraceFile>), Error> {
-    let path = trace_path(workbook, &format!("replay-{}", std::process::id()))?;
+    // A replay and a diagnosis can run at the same time.
+    let path = trace_path(workbook, &format!("replay-{}", temporary::random_hex()))?;
     let result = run(&path);
     let trace = read_from_test(workbook, &path);
     remove_stale(&path)?;
@@ -137,6 +141,9 @@ fn read_from_test(workbook: &Workbook, path: &Path) -> Result<Option<TraceFile>,
     }
 
     file.outline = outline::outline(workbook, &file.trace);
+    if let Some(diagnosis) = Stored::load(workbook, &file.trace.lab)? {
+        diagnosis.mark(&mut file);
+    }
     Ok(Some(file))
 }
 

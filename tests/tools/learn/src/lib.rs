@@ -14,6 +14,7 @@ mod book;
 mod cluster;
 mod common_mistakes;
 mod compare;
+mod diagnosis;
 mod doctor;
 mod exercises;
 mod explore;

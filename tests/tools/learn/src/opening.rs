@@ -146,26 +146,12 @@ impl Replayer<'_> {
             return Ok(None);
         };
 
-        // Recording details is slow, so only do it for the part of the test that failed. A test's
-        // scripts and random searches are numbered from 1, and 0 means that the trace doesn't say.
-        let part = match test.seed {
-            Some(_) => None,
-            None => plain_trace(test, settings)?.map(|trace| trace.part),
-        };
-        let file = self.record(Settings {
-            filter: Filter::Named(test.name.clone()),
-            seed: test.seed,
-            seeds: settings.seeds,
-            keep: test.seed.map(|_| keep_option(&test.kept)),
-            schedule: settings.schedule.clone(),
-            part: part.filter(|part| *part > 0),
-            detailed: true,
-            ..Settings::default()
-        })?;
+        let file = self.record(detailed_settings(test, settings)?)?;
         Ok(file.filter(|file| file.trace.violation.is_some()))
     }
 
-    fn record(&self, mut settings: Settings) -> Result<Option<TraceFile>, Error> {
+    /// Runs a test, and returns its trace if it wrote one.
+    pub(crate) fn record(&self, mut settings: Settings) -> Result<Option<TraceFile>, Error> {
         let recorded = last_run::record(self.workbook, |path| {
             settings.trace = Some(path.to_path_buf());
             self.run(&settings)
@@ -196,6 +182,27 @@ fn run_until_canceled<T: Send + 'static>(
             .join()
             .unwrap_or_else(|payload| panic::resume_unwind(payload)),
     )
+}
+
+/// Returns the settings that record the failed run of `test` in detail. `settings` have to be the
+/// ones with which it failed.
+pub(crate) fn detailed_settings(test: &TestResult, settings: &Settings) -> Result<Settings, Error> {
+    // Recording details is slow, so only do it for the part of the test that failed. A test's
+    // scripts and random searches are numbered from 1, and 0 means that the trace doesn't say.
+    let part = match test.seed {
+        Some(_) => None,
+        None => plain_trace(test, settings)?.map(|trace| trace.part),
+    };
+    Ok(Settings {
+        filter: Filter::Named(test.name.clone()),
+        seed: test.seed,
+        seeds: settings.seeds,
+        keep: test.seed.map(|_| keep_option(&test.kept)),
+        schedule: settings.schedule.clone(),
+        part: part.filter(|part| *part > 0),
+        detailed: true,
+        ..Settings::default()
+    })
 }
 
 /// Returns the simplest failure if rerunning it would reproduce it, which rules out a failed

@@ -149,14 +149,12 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
 
     let package = testing::package(workbook, workbook.lab(&last.lab)?, Side::Learner);
     let is_same_code = last.code.is_some() && last.code == package.code_hash();
-    // After a save, the replay page asks for its test by name while `cargo lab` is still compiling.
-    // It needs the result of the new code.
-    if !is_same_code && args.test.is_some() {
-        return Ok(None);
-    }
     let builder = build_folder::builder(&package.build_dir);
     let rerun_would_add_something = !is_same_code || result.replay.is_some();
-    if builder.is_none() && rerun_would_add_something {
+    // After a save, the replay page asks for its test by name while `cargo lab` is still compiling.
+    // It needs the new code's run, with all its details.
+    let can_wait = builder.is_none() || args.test.is_some();
+    if can_wait && rerun_would_add_something {
         return Ok(None);
     }
 

@@ -1,13 +1,17 @@
 //! `cargo lab test` runs the selected tests once, and tells the learner what to do next.
 
+use crate::diagnosis::{self, Tested};
 use crate::test_run::{self, Selection, select};
 use crate::{
     after_challenge, args, common_mistakes, explore, longer_search, own_tests, ticker, unit_tests,
 };
 use lab_base::error::Error;
+use lab_core::build::cargo::Built;
 use lab_core::build::crates;
 use lab_core::report::learner_tests;
 use lab_core::report::readable::print_wrapped;
+use lab_core::run::regressions;
+use lab_core::run::testing::Settings;
 use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
@@ -54,6 +58,7 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
         &selection.stages,
         &built,
     ));
+    print_diagnosis(workbook, &selection, &settings, &results, &built)?;
     let is_partial = settings.is_partial() || selection.test.is_some();
     let paths_pass = is_partial || explore::test_saved_paths(workbook, selection.lab)?;
     if let Some(line) = starting_advice(workbook, &selection, &results) {
@@ -74,6 +79,37 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
         None => {}
     }
     Ok(all_passed)
+}
+
+/// Names the function that makes the first failing stage fail, if we can find it.
+fn print_diagnosis(
+    workbook: &Workbook,
+    selection: &Selection<'_>,
+    settings: &Settings,
+    results: &[StageResult],
+    built: &Built,
+) -> Result<(), Error> {
+    let has_failure = |result: &&StageResult| !regressions::failures(result).is_empty();
+    let Some(result) = results.iter().find(has_failure) else {
+        return Ok(());
+    };
+    let tested = Tested {
+        workbook,
+        lab: selection.lab,
+        stage: workbook.stage(selection.lab, &result.stage.to_string())?,
+        settings,
+        built,
+        result,
+    };
+    let Some(diagnosis) = diagnosis::find(&tested, &AtomicBool::new(false)) else {
+        return Ok(());
+    };
+
+    print_wrapped(&diagnosis.paragraph());
+    if diagnosis.explained.is_some() && !settings.is_partial() {
+        print_wrapped("  `cargo lab replay` starts at a step where our version differs.\n");
+    }
+    Ok(())
 }
 
 /// Runs the learner's unit tests and their `tests/mine.rs`, for `--mine`.

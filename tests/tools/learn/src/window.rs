@@ -1,9 +1,9 @@
 //! The *window*: the interactive screen of `cargo lab` and `cargo lab watch`, which shows the
 //! current stage and tests it on every save.
 //!
-//! Background threads read keys, watch files, run tests and serve the book. They all send
-//! [`Event`]s to one loop, which owns the [`Window`]. Only one test run or replay happens at a
-//! time. A save cancels it, because only the newest code's result matters.
+//! Background threads read keys, watch files, run tests, diagnose failures and serve the book. They
+//! all send [`Event`]s to one loop, which owns the [`Window`]. Only one test run, search or replay
+//! happens at a time. A save cancels it, because only the newest code's result matters.
 //!
 //! The submodules add the methods that draw the screen and handle individual keys.
 
@@ -18,11 +18,13 @@ mod outcome;
 mod picture;
 mod question;
 mod short_course;
+mod suspect;
 
 pub use failure::failure_screen;
 
 use crate::args::BookOptions;
 use crate::book::{Server, State};
+use crate::diagnosis::Diagnosis;
 use crate::hunt;
 use crate::list;
 use crate::terminal::{CTRL_C, CTRL_D, CTRL_Z, Input, Keys, QUIT};
@@ -47,11 +49,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
+use suspect::Search;
 
 enum Event {
     Input(Input),
     Changed(Change),
     Tested(Result<(Vec<StageResult>, Built), Error>),
+    Searched(Option<Box<Diagnosis>>),
     Replayed(Result<(), Error>),
     Book(State),
 }
@@ -64,7 +68,11 @@ struct Window<'w> {
     watched: watch::WatchedDir,
     /// The cancel flag of the test run or replay in progress, if any.
     running: Option<Arc<AtomicBool>>,
-    /// Whether to test again once that has ended.
+    /// The search for the faulty function. It starts when a test run has ended.
+    search: Option<Search>,
+    /// Whether the program for that search has been built for this stage.
+    is_search_prepared: bool,
+    /// Whether to test again once the run, the replay or the search has ended.
     is_retest_pending: bool,
     /// `None` until the book has a state to report.
     book: Option<State>,
@@ -122,6 +130,8 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         watched,
         running: None,
         is_retest_pending: false,
+        search: None,
+        is_search_prepared: false,
         book: None,
         server: None,
         has_opened_book: false,
@@ -180,6 +190,7 @@ impl<'w> Window<'w> {
                 }
                 Event::Changed(Change::Progress) => self.on_progress_changed(scope)?,
                 Event::Tested(result) => self.on_tested(scope, result)?,
+                Event::Searched(found) => self.on_searched(scope, found)?,
                 Event::Replayed(result) => self.on_replayed(scope, result)?,
                 Event::Book(state) => self.on_book_state(state)?,
             }
@@ -192,6 +203,9 @@ impl<'w> Window<'w> {
     }
 
     fn stop(&mut self) {
+        if let Some(search) = self.search.take() {
+            search.cancel();
+        }
         if let Some(cancel) = self.running.take() {
             cancel.store(true, Ordering::Relaxed);
         }
@@ -224,6 +238,11 @@ impl<'w> Window<'w> {
     fn test(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         // An open question may be about older code or another stage.
         self.question = None;
+        if let Some(search) = &self.search {
+            search.cancel();
+            self.is_retest_pending = true;
+            return Ok(());
+        }
         if let Some(cancel) = &self.running {
             cancel.store(true, Ordering::Relaxed);
             self.is_retest_pending = true;
@@ -314,6 +333,7 @@ impl<'w> Window<'w> {
             .filter(|_| !has_failed_run)
             .map(|test| test.name.clone());
         self.has_diagram = has_failed_run || self.catch_to_replay.is_some();
+        self.start_search(scope, &outcome);
 
         if self.keys.is_none() {
             return self.print_outcome(&outcome);
@@ -333,6 +353,10 @@ impl<'w> Window<'w> {
         match key {
             b'\n' | b'\r' | b't' => self.test(scope),
             b'h' => self.offer_hint(),
+            b'r' | b'p' if self.search.is_some() => {
+                self.press_after_search(key);
+                Ok(())
+            }
             b'r' => {
                 self.replay_as_text(scope);
                 Ok(())
@@ -412,6 +436,7 @@ impl<'w> Window<'w> {
     ) -> Result<(), Error> {
         self.lab = lab;
         self.stage = stage;
+        self.is_search_prepared = false;
         self.watched.set(self.workbook.lab_folder(&lab.name));
         self.open_book_once();
         self.test(scope)

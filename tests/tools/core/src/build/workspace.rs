@@ -65,6 +65,12 @@ impl Workspace {
         self.manifests.insert(dir.into(), manifest);
     }
 
+    /// Renames the package in the workspace's own directory.
+    pub fn rename_package(&mut self, name: &str) {
+        let manifest = self.manifests.entry(PathBuf::new()).or_default();
+        set(manifest, &["package", "name"], name);
+    }
+
     /// Adds `sources` below `dir`, with `edits` applied.
     pub fn add_sources(&mut self, dir: &str, sources: Sources, edits: &[Edit]) {
         self.add_files(dir, to_files(&edits::apply(sources, edits)));

@@ -92,31 +92,32 @@ fn load(workbook: &Workbook, lab: &str, sim_version: u32) -> Result<Regressions,
 }
 
 /// Returns true if a check failed or the code panicked, which makes the seed worth trying again.
-fn found_a_bug(test: &TestResult) -> bool {
+pub fn found_a_bug(test: &TestResult) -> bool {
     matches!(test.verdict, Verdict::Failed | Verdict::Panicked)
 }
 
 /// Explaining a longer run would delay the result, so we only do that in a replay.
 pub const MAX_EVENTS: usize = 15_000;
 
-/// Picks the best failure to replay, and returns it with its stage. We prefer a failed check or a
-/// panic, then a test that has a trace, then an earlier stage, and then a simpler run.
+/// Returns the tests that ran and failed, including those for a star.
 ///
 /// On the whole route, only the first unfinished task counts, because the tests of later tasks are
 /// expected to fail.
+pub fn failures(result: &StageResult) -> Vec<&TestResult> {
+    let open_task = open_task(result);
+    result
+        .all()
+        .filter(|test| Some(test.task_index) == open_task && !test.did_not_run())
+        .filter(|test| !matches!(test.verdict, Verdict::Passed | Verdict::Todo))
+        .collect()
+}
+
+/// Picks the best of the [`failures`] to replay, and returns it with its stage. We prefer a failed
+/// check or a panic, then a test that has a trace, then an earlier stage, and then a simpler run.
 pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
-    let tests = results.iter().flat_map(|stage| {
-        let open_task = open_task(stage);
-        stage
-            .all()
-            .filter(move |test| Some(test.task_index) == open_task)
-            .map(|test| (stage.stage, test))
-    });
-    let has_failed = |test: &TestResult| {
-        !test.did_not_run() && !matches!(test.verdict, Verdict::Passed | Verdict::Todo)
-    };
-    tests
-        .filter(|(_, test)| has_failed(test))
+    results
+        .iter()
+        .flat_map(|stage| failures(stage).into_iter().map(|test| (stage.stage, test)))
         .min_by_key(|(stage, test)| {
             (
                 !found_a_bug(test),
@@ -125,6 +126,13 @@ pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
                 complexity(test),
             )
         })
+}
+
+/// Returns the first failure of a test that calls the code directly. It says which input gave which
+/// wrong result, whereas a simulated run only shows what followed from that.
+pub fn direct_failure(result: &StageResult) -> Option<&TestResult> {
+    let mut failures = failures(result).into_iter();
+    failures.find(|test| found_a_bug(test) && test.replay.is_none() && test.costs.is_empty())
 }
 
 /// Returns the lowest [`TestResult::task_index`] among the tests that didn't pass, other than

@@ -38,6 +38,12 @@ pub struct Settings {
     /// Spend extra time to locate the faulty code: capture a panic's backtrace, and rerun a test
     /// that hit a limit to find the handler that never returned.
     pub locates_fault: bool,
+    /// Report which probes each test passed.
+    pub records_probes: bool,
+    /// In a copy that has our versions of the tasks too, the value of `LAB_OURS` that chooses them.
+    pub ours: Option<String>,
+    /// A limit on each test's CPU time, in place of the lab's.
+    pub cpu_seconds: Option<u64>,
     /// Don't start any more of a stage's tests once one hasn't passed.
     pub fail_fast: bool,
     /// Skip the rest of a stage's tests once one has timed out. They'd probably reach the same

@@ -180,10 +180,11 @@ impl StageRunner<'_> {
         max: Points,
         judge: fn(&Evidence) -> (Verdict, String),
     ) -> Result<TestResult, Error> {
-        let limits = match self.settings.seeds {
+        let mut limits = match self.settings.seeds {
             Some(_) => self.lab.limits().for_many_seeds(),
             None => self.lab.limits(),
         };
+        limits.cpu_seconds = self.settings.cpu_seconds.unwrap_or(limits.cpu_seconds);
         let process = TestProcess {
             program,
             package_dir: &self.package.dir,
@@ -279,6 +280,12 @@ impl StageRunner<'_> {
             let numbers: Vec<_> = settings.takeover.iter().map(usize::to_string).collect();
             command.env("LAB_TAKEOVER", numbers.join(","));
         }
+        if let Some(ours) = &settings.ours {
+            command.env("LAB_OURS", ours);
+        }
+        if settings.records_probes {
+            command.env("LAB_PROBES", "1");
+        }
         if settings.locates_fault {
             command.env("RUST_BACKTRACE", "1");
         }
@@ -299,6 +306,7 @@ fn copy_record(record: Record, result: &mut TestResult) {
     result.runs = record.judged;
     result.costs = record.costs;
     result.events = record.events;
+    result.probes = record.probes;
     result.seed = record.seed;
     result.kept = record.kept;
     result.faults = record.of.filter(|faults| *faults > 0);

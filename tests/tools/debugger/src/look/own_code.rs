@@ -1,73 +1,52 @@
 //! Makes room under "Look at" for the learner's own code.
 //!
-//! The rules follow the failure wherever it leads, which is often through code that we provide. But
-//! the bug is almost always in a function that the learner wrote for this stage. So a step that ran
-//! none of those gives up its place to one that ran a function which isn't on the list yet.
-//!
-//! For example, a leader answers a read too early. The rules find the response and two heartbeats,
-//! and we replace one heartbeat with the step in which `start_read` queued the read.
+//! The rules follow the failure wherever it leads, which is often through code that we provide. If
+//! an experiment has found the step in which the faulty function first goes wrong, the list starts
+//! there. Otherwise we make sure that one of its steps ran a suspect.
 //!
 //! A step of ours that's left after that can still make way for a node that the failure names.
 
-use super::{Case, Finding, MAX_POINTERS, Rank, shown_count};
-use crate::outline::Function;
+use super::{Case, Finding, Rank, shown_count};
 use crate::words::{has_phrase, with_names};
-use std::collections::BTreeSet;
 
-/// Adds steps to "Look at" until they cover the stage's functions, or there's no room left.
-/// `findings` must be ordered best first.
+const DIFFERS: &str = "Our version differs here";
+
+/// Adds the learner's most important step to "Look at". `findings` must be ordered best first.
 pub(super) fn promote(case: &Case<'_>, findings: &mut Vec<Finding>) {
     let run = case.run;
-    if run.has_steps_chosen_by_lab() {
+    if let Some(step) = run.file().first_wrong_step {
+        // The list won't show earlier steps, so they shouldn't take up its room.
+        for earlier in findings.iter_mut().filter(|finding| finding.step < step) {
+            earlier.rank = Rank::Context;
+        }
+        findings.sort_by_key(|finding| (finding.rank, finding.step < step));
+        put_first(step, findings).note = Some(DIFFERS.into());
         return;
     }
 
-    loop {
-        let shown = &findings[..shown_count(findings)];
-        let covered = shown
-            .iter()
-            .flat_map(|finding| run.stage_functions(finding.step))
-            .collect();
-        let Some(step) = best_new_step(case, &covered) else {
-            return;
-        };
-
-        let mut slot = shown.len();
-        if slot == MAX_POINTERS {
-            let Some(weakest) = shown.iter().rposition(|other| can_give_way(case, other)) else {
-                return;
-            };
-            findings[weakest..slot].rotate_left(1);
-            slot -= 1;
-        }
-
-        // A rule may have found this step too, and know what to say about it.
-        let finding = match findings.iter().position(|finding| finding.step == step) {
-            Some(index) => findings.remove(index),
-            None => Rank::Support.at(step),
-        };
-        findings.insert(slot, finding);
-        // `shown_count` stops at the first `Context` finding, so raise those up to the slot.
-        for finding in &mut findings[..=slot] {
-            finding.rank = finding.rank.min(Rank::Support);
-        }
+    let shown = &findings[..shown_count(findings)];
+    if run.has_steps_chosen_by_lab() || shown.iter().any(|finding| run.runs_suspect(finding.step)) {
+        return;
+    }
+    let best = case
+        .backwards()
+        .filter(|&step| run.runs_suspect(step) && !case.is_about_other_key(step))
+        .filter(|&step| !run.is_first_start(step) && !run.is_idle_timer(step))
+        .max_by_key(|&step| (case.mentions_subject(step), step));
+    if let Some(step) = best {
+        put_first(step, findings);
     }
 }
 
-/// Finds the step that adds the most to the `covered` functions. In a tie, we take the one that's
-/// most closely related to the failure, and then the latest.
-fn best_new_step(case: &Case<'_>, covered: &BTreeSet<&Function>) -> Option<usize> {
-    let run = case.run;
-    let new_functions = |step| {
-        let functions = run.stage_functions(step);
-        functions
-            .filter(|function| !covered.contains(function))
-            .count()
+/// Makes `step` the best finding, and returns that.
+fn put_first(step: usize, findings: &mut Vec<Finding>) -> &mut Finding {
+    // A rule may have found this step too, and know what to say about it.
+    let mut finding = match findings.iter().position(|finding| finding.step == step) {
+        Some(index) => findings.remove(index),
+        None => Rank::Lead.at(step),
     };
-    case.backwards()
-        .filter(|&step| new_functions(step) > 0 && !case.is_about_other_key(step))
-        .filter(|&step| !run.is_first_start(step) && !run.is_idle_timer(step))
-        .max_by_key(|&step| (new_functions(step), case.mentions_subject(step), step))
+    finding.rank = Rank::Lead;
+    findings.insert_mut(0, finding)
 }
 
 /// Lists the last response of each node that the violation's message names but "Look at" leaves
@@ -90,7 +69,9 @@ pub(super) fn promote_named_nodes(case: &Case<'_>, findings: &mut Vec<Finding>) 
         };
         let is_spare = |finding: &Finding| {
             run.runs_only_our_code(finding.step)
-                && can_give_way(case, finding)
+                // Without these two, the failure makes no sense.
+                && finding.step != case.end
+                && !run.is_restart(finding.step)
                 && count_on(run.node(finding.step)) > 1
         };
         let is_relevant_response =
@@ -110,13 +91,4 @@ pub(super) fn promote_named_nodes(case: &Case<'_>, findings: &mut Vec<Finding>) 
             findings.push(spare);
         }
     }
-}
-
-/// Returns false for a step that ran one of the stage's functions, and for those without which the
-/// failure makes no sense.
-fn can_give_way(case: &Case<'_>, finding: &Finding) -> bool {
-    let step = finding.step;
-    step != case.end
-        && !case.run.is_restart(step)
-        && case.run.stage_functions(step).next().is_none()
 }

@@ -167,7 +167,7 @@ fn overwritten_step(case: &Case<'_>, step: usize, rank: Rank) -> Option<Finding>
         .iter()
         .filter(|change| !change.is_about_calls())
         .filter_map(|change| Some((case.setter(step, change)?, change)))
-        .max_by_key(|&(writer, change)| (run.is_stage_field(change), writer))
+        .max_by_key(|&(writer, change)| (run.is_suspect_field(change), writer))
         .map(|(writer, change)| rank.at(writer).about(change))
         .or_else(|| run.overtaker(step).map(|newer| rank.at(newer)))
 }

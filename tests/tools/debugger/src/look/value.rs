@@ -115,7 +115,7 @@ fn last_relevant_change<'r>(case: &Case<'r>, returned: &[String]) -> Option<Step
         .and_then(|(_, source)| find_last(&|change| change.touches(&source.path)))
         .or_else(|| find_last(&|change| case.has_id(change)))
         .or_else(|| find_last(&|change| case.focus.subject.is_changed_by(change)))
-        .or_else(|| find_last(&|change| run.is_stage_field(change) && !change.goes_back()))
+        .or_else(|| find_last(&|change| run.is_suspect_field(change) && !change.goes_back()))
         .or_else(|| find_last(&|_| true))
 }
 

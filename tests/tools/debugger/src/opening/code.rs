@@ -12,46 +12,38 @@ use std::collections::BTreeSet;
 const MAX_KINDS_PER_SOURCE_LINE: usize = 2;
 
 /// Where an entry sends the reader.
-#[derive(Default)]
-pub(super) struct Target<'r> {
+pub(super) struct Target {
     /// A short `file:line`, or the name of a function.
     pub(super) label: String,
-    /// The learner's function that it's in.
-    pub(super) function: Option<&'r Function>,
     /// The full `file:line` to open, or an empty string.
     pub(super) location: String,
 }
 
 impl Sentence<'_> {
     /// Returns the code that best accounts for what the sentence says.
-    pub(super) fn target<'r>(&self, run: &'r Run) -> Target<'r> {
+    pub(super) fn target(&self, run: &Run) -> Target {
         let step = self.step;
         let functions = run.suspects(step);
         let mut locations = self.locations(&functions).into_iter();
-        let line = locations.find_map(|location| {
-            let function = functions
-                .iter()
-                .find(|function| function.contains(&location));
-            (function.is_some() || functions.is_empty()).then_some((location, function.copied()))
+        let line = locations.find(|location| {
+            functions.is_empty() || functions.iter().any(|function| function.contains(location))
         });
         // The longest function is usually the one that calls the others.
         let longest = functions
             .iter()
             .min_by_key(|function| Reverse(function.last_line.abs_diff(function.first_line)));
         match (line, longest.copied()) {
-            (Some((location, function)), _) => Target {
+            (Some(location), _) => Target {
                 label: location.rsplit(['/', '\\']).take(1).collect(),
-                function,
                 location,
             },
             (None, Some(function)) => Target {
                 label: function.name.clone(),
-                function: Some(function),
                 location: function.location(function.first_line),
             },
             (None, None) => Target {
                 label: self.handler_name().into(),
-                ..Target::default()
+                location: String::new(),
             },
         }
     }
@@ -67,7 +59,10 @@ impl Sentence<'_> {
         let unsynced = run.events(step).filter(|event| event.details().is_unsynced);
         let non_timers = run.events(step).filter(|event| !event.changes_timer());
         // An essential remark is about an effect, and may take the change's place in the sentence.
-        let is_about_effect = self.describes_output() || self.essential_remark().is_some();
+        // The one for the first wrong step is about the whole step.
+        let is_first_wrong = run.file().first_wrong_step == Some(step);
+        let is_about_effect =
+            self.describes_output() || (self.essential_remark().is_some() && !is_first_wrong);
         let shown_change = self.best_change().filter(|_| !is_about_effect);
 
         // Checking a line takes a pass over the trace, and a loop has thousands of effects on one.

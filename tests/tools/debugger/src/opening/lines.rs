@@ -4,7 +4,6 @@
 //! ```text
 //!   #4  server gets Request{amount: 1}; counter 0 → 1             server.rs:36
 //!       Its Reply is lost.
-//!       also runs: is_new, remember
 //! ```
 
 use super::Pointer;
@@ -42,28 +41,12 @@ impl LineLayout {
     /// Formats an entry. If it doesn't fit, it goes on one line, without its location.
     pub(super) fn text(self, pointer: &Pointer) -> String {
         let label = self.label(pointer.number);
-        let mut lines = self
+        let lines = self
             .fit(&pointer.text, &pointer.place)
             .unwrap_or_else(|| vec![pointer.text.clone()]);
-        lines.extend(self.functions_line(&pointer.functions));
 
         let line_end = format!("\n{}", " ".repeat(label.len()));
         label + &lines.join(&line_end) + "\n"
-    }
-
-    /// Returns how many lines the entry takes.
-    pub(super) fn height(self, pointer: &Pointer) -> usize {
-        self.text(pointer).lines().count()
-    }
-
-    /// Lists as many of the function `names` as fit on a line.
-    fn functions_line(self, names: &[String]) -> Option<String> {
-        let line = |count: usize| {
-            let ending = if count < names.len() { ", …" } else { "" };
-            format!("also runs: {}{ending}", names[..count].join(", "))
-        };
-        let mut longest_first = (1..=names.len()).rev().map(line);
-        longest_first.find(|line| columns(line) <= self.width())
     }
 
     /// Breaks `text` and `location` into one or two lines, or returns `None` if they need more.

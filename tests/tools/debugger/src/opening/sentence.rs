@@ -16,7 +16,6 @@ use crate::change::ChangeExt;
 use crate::describe::Describer;
 use crate::format::{Event, Kind};
 use crate::look::Finding;
-use crate::outline::Function;
 use crate::prior_state::Part;
 use crate::run::Run;
 use crate::task::Task;
@@ -88,14 +87,14 @@ pub(super) struct Sentence<'r> {
 
 /// Returns the most detailed entry for `finding` that fits `layout`. It gives up the optional
 /// remark first, and then the outcome. If the essential remark still doesn't fit, only the input is
-/// left. Also returns the learner's function that the entry points to.
-pub(super) fn pointer<'r>(
-    describer: Describer<'r>,
+/// left.
+pub(super) fn pointer(
+    describer: Describer<'_>,
     finding: &Finding,
     earlier: &[Finding],
     shows_times: bool,
     layout: LineLayout,
-) -> (Pointer, Option<&'r Function>) {
+) -> Pointer {
     let prior_field = prior_field(describer, finding);
     let versions = BREVITIES.map(|brevity| Sentence {
         run: describer.run,
@@ -108,11 +107,7 @@ pub(super) fn pointer<'r>(
         prior_field: prior_field.as_ref(),
     });
     let [longest, .., shortest] = &versions;
-    let Target {
-        label,
-        function,
-        location,
-    } = longest.target(describer.run);
+    let Target { label, location } = longest.target(describer.run);
 
     // For async code, a list of the task's service calls takes the sentence's place.
     let task = Task::at(describer.run, finding.step);
@@ -124,14 +119,12 @@ pub(super) fn pointer<'r>(
         .find(|text| layout.fit(text, &label).is_some())
         .unwrap_or_else(|| leading_words(&shortest.input_clause(), layout.width()));
 
-    let pointer = Pointer {
+    Pointer {
         number: finding.step + 1,
         text,
         place: label,
         location,
-        functions: Vec::new(),
-    };
-    (pointer, function)
+    }
 }
 
 impl Sentence<'_> {

@@ -60,26 +60,24 @@ impl Run {
         indices.map(|&index| &self.file.outline[index])
     }
 
-    /// Like [`Run::functions`], but only for those that belong to the stage that failed.
-    pub(crate) fn stage_functions(&self, step: usize) -> impl Iterator<Item = &Function> {
-        self.functions(step).filter(|function| function.is_in_stage)
+    /// Returns true if `step` ran a function that [is a suspect](Function::is_suspect).
+    pub(crate) fn runs_suspect(&self, step: usize) -> bool {
+        self.functions(step).any(|function| function.is_suspect)
     }
 
-    /// Returns the functions in which a mistake in `step` would most likely be: those of the failed
-    /// stage or, if it ran none of them, the learner's others.
+    /// Returns the functions in which a mistake in `step` would most likely be: the suspects or, if
+    /// it ran none of them, the learner's others.
     pub(crate) fn suspects(&self, step: usize) -> Vec<&Function> {
-        let in_stage: Vec<&Function> = self.stage_functions(step).collect();
-        if in_stage.is_empty() {
-            self.functions(step).collect()
-        } else {
-            in_stage
-        }
+        let has_suspect = self.runs_suspect(step);
+        self.functions(step)
+            .filter(|function| function.is_suspect || !has_suspect)
+            .collect()
     }
 
-    /// Returns true if one of the failed stage's functions writes the field of `change`.
-    pub(crate) fn is_stage_field(&self, change: &Change) -> bool {
+    /// Returns true if a suspect writes the field of `change`.
+    pub(crate) fn is_suspect_field(&self, change: &Change) -> bool {
         let mut functions = self.file.outline.iter();
-        functions.any(|function| function.is_in_stage && !function.lines_writing(change).is_empty())
+        functions.any(|function| function.is_suspect && !function.lines_writing(change).is_empty())
     }
 
     /// Returns true if `step` calls a handler, and the probes show that all its code is ours.

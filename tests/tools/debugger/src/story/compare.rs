@@ -1,12 +1,14 @@
 //! Finds the first step at which two runs diverge.
 //!
 //! After a learner edits their code or switches off a fault, the replay compares the new run with
-//! the one that failed, to show where the change first made a difference.
+//! the one that failed, to show where the change first made a difference. A diagnosis compares
+//! the failed run with one that uses our version of the faulty function.
 
 use crate::describe::{Describer, Description};
 use crate::format::{Event, Kind};
 use crate::run::Run;
 use serde::Serialize;
+use std::collections::HashSet;
 
 /// The first step in which two runs differ in what a node receives, sends, answers, writes or waits
 /// for.
@@ -31,6 +33,35 @@ impl Parting {
             other: (step < other.length()).then(|| describer.step(step)),
         })
     }
+}
+
+impl Run {
+    /// Returns the step in which a [suspect](crate::outline::Function::is_suspect) first does
+    /// something wrong. `fixed` is the same run with a correct version of the suspects.
+    pub fn first_wrong_step(&self, fixed: &Run) -> Option<usize> {
+        // Two correct versions may order their effects differently, or save something twice.
+        let differs = |&step: &usize| {
+            step >= fixed.length()
+                || outcome(self, step) != outcome(fixed, step)
+                || self.head(step).changes() != fixed.head(step).changes()
+        };
+        let first = self.all_steps().find(differs)?;
+
+        if self.runs_suspect(first) {
+            return Some(first);
+        }
+
+        // A wrong order only matters once there's a crash.
+        let has_other_order = |step| behavior(self, step).ne(behavior(fixed, step));
+        (0..first).rfind(|&step| self.runs_suspect(step) && has_other_order(step))
+    }
+}
+
+/// Returns the kinds of events in a step, along with where they go and what they say.
+fn outcome(run: &Run, step: usize) -> HashSet<(Kind, u32, Option<u32>, &str)> {
+    behavior(run, step)
+        .map(|event| (event.kind, event.node, event.to, event.text))
+        .collect()
 }
 
 fn first_difference(run: &Run, other: &Run) -> Option<usize> {

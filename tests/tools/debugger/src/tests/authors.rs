@@ -3,6 +3,7 @@
 
 use super::sketch::{Sketch, assert_contains, assert_omits};
 use crate::outline::Function;
+use crate::{Opening, Run, TraceFile};
 use serde_json::json;
 
 const TASK_LINE: &str = "labs/toy/src/task.rs:17";
@@ -11,12 +12,12 @@ const EARLIER_STAGE_LINE: &str = "labs/toy/src/task.rs:39";
 /// Starts a run in a lab where the learner is working on `advance`, which sets `commit` on line 12,
 /// and on `is_safe`. They wrote `elect` in an earlier stage.
 fn sketch_with_task() -> Sketch {
-    let function = |name: &str, first_line: usize, is_in_stage| Function {
+    let function = |name: &str, first_line: usize, is_suspect| Function {
         file: "labs/toy/src/task.rs".into(),
         first_line,
         last_line: first_line + 9,
         name: name.into(),
-        is_in_stage,
+        is_suspect,
         writes: Vec::new(),
     };
     let mut run = Sketch::with_fields("Node { count: 0 }");
@@ -101,19 +102,52 @@ fn a_step_of_ours_gives_way_to_a_node_that_the_violation_names() {
     assert_contains(&text, "answers Value(5)");
 }
 
-#[test]
-fn names_each_of_the_stages_functions_once_even_if_it_has_no_effect() {
-    let mut run = sketch_with_task();
-    for value in ["Value(1)", "Value(2)"] {
-        run.step(1, "op", "Read")
-            .runs(&["elect", "advance", "is_safe"]);
-        run.answer(value).detail("at", TASK_LINE);
-    }
+/// The three nodes start first.
+const SECOND_STEP: usize = 4;
 
-    let text = run.look_at("");
-    assert_contains(&text, "answers Value(2) [task.rs:17, is_safe]");
-    assert_eq!(text.matches("is_safe").count(), 1, "{text}");
-    assert_omits(&text, "elect");
+/// Returns a run in which `advance` runs three times. The closure plays the second of those steps.
+fn run_with_second_step(play: fn(&mut Sketch)) -> Sketch {
+    let mut run = sketch_with_task();
+    run.step(1, "timer", "First").runs(&["advance"]);
+    run.change("commit", "0", "1");
+    run.step(1, "timer", "Second").runs(&["advance"]);
+    play(&mut run);
+    run.step(1, "op", "Read").runs(&["advance"]).answer("Done");
+    run
+}
+
+#[test]
+fn the_first_wrong_step_has_other_effects_or_fields_but_not_only_another_order() {
+    let fixed = run_with_second_step(|run| _ = run.send(2, "A").send(3, "B")).run("");
+    let first_wrong_step = |play| run_with_second_step(play).run("").first_wrong_step(&fixed);
+
+    assert_eq!(
+        first_wrong_step(|run| _ = run.send(3, "B").send(2, "A")),
+        None
+    );
+    assert_eq!(
+        first_wrong_step(|run| _ = run.send(2, "A")),
+        Some(SECOND_STEP)
+    );
+    let changes_field = |run: &mut Sketch| {
+        run.change("commit", "1", "2").send(2, "A").send(3, "B");
+    };
+    assert_eq!(first_wrong_step(changes_field), Some(SECOND_STEP));
+}
+
+#[test]
+fn the_list_starts_with_the_first_wrong_step() {
+    let sketch = run_with_second_step(|run| _ = run.change("commit", "1", "9"));
+    let mut file = sketch.run("").file().clone();
+    file.first_wrong_step = Some(SECOND_STEP);
+
+    let file = TraceFile::from_json(&file.to_json()).unwrap();
+    let first = &Opening::of(&Run::new(file)).look_at[0];
+    assert_eq!(
+        (first.number, first.place.as_str()),
+        (SECOND_STEP + 1, "task.rs:12")
+    );
+    assert_contains(&first.text, "commit 1 → 9. Our version differs here.");
 }
 
 #[test]

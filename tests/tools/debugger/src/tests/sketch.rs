@@ -149,7 +149,7 @@ impl Sketch {
         Run::new(TraceFile::from_json(&file.to_string()).unwrap())
     }
 
-    /// Returns the "Look at" entries as `sentence [location, other functions]`, one per line.
+    /// Returns the "Look at" entries as `sentence [location]`, one per line.
     /// Panics if an entry wouldn't fit in the terminal.
     pub(super) fn look_at(&self, message: &str) -> String {
         let opening = Opening::of(&self.run(message));
@@ -158,17 +158,13 @@ impl Sketch {
             list.lines().all(|line| line.chars().count() <= 76),
             "{list}"
         );
-        let is_sentence = |line: &&str| !line.contains("also runs: ");
-        let fits = |entry: &str| entry.lines().filter(is_sentence).count() <= 2;
+        let fits = |entry: &str| entry.lines().count() <= 2;
         assert!(list.split("\n  #").all(fits), "{list}");
 
         opening
             .look_at
             .iter()
-            .map(|entry| {
-                let code = [std::slice::from_ref(&entry.place), &entry.functions].concat();
-                format!("{} [{}]\n", entry.text, code.join(", "))
-            })
+            .map(|entry| format!("{} [{}]\n", entry.text, entry.place))
             .collect()
     }
 

@@ -84,7 +84,7 @@ pub fn outline_of(
                 first_line: line_at(start),
                 last_line: line_at(function.range.end),
                 name: display_name(function).into(),
-                is_in_stage: stage
+                is_suspect: stage
                     .is_some_and(|stage| is_in_stage(stage, file, &tasks_of(function, &own, text))),
                 writes: writes
                     .map(|(name, offset)| (name.into(), line_at(start + offset)))

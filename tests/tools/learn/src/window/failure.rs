@@ -13,11 +13,18 @@ use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 const COLUMNS: usize = 80;
 const ROWS: usize = 24;
 
-/// Adds the failure's message, the evidence for it, and advice on how to see more.
-pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &TestResult) {
+/// Adds the failure's message, the evidence for it, and advice on how to see more. `replayed` is the
+/// failure that the keys replay, which may be another one.
+pub(super) fn add_failure(
+    layout: &mut Layout,
+    lab: &Lab,
+    stage: &Stage,
+    test: &TestResult,
+    replayed: &TestResult,
+) {
     add_verdict(layout, test);
     add_evidence(layout, test);
-    add_advice(layout, lab, stage, test);
+    add_advice(layout, lab, stage, test, replayed);
 }
 
 fn add_verdict(layout: &mut Layout, test: &TestResult) {
@@ -60,14 +67,22 @@ fn add_evidence(layout: &mut Layout, test: &TestResult) {
     add_printed(layout, test);
 }
 
-fn add_advice(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &TestResult) {
+fn add_advice(
+    layout: &mut Layout,
+    lab: &Lab,
+    stage: &Stage,
+    test: &TestResult,
+    replayed: &TestResult,
+) {
     let questions = lab.questions.get(&screen::invariant(test));
     for question in questions.into_iter().flatten() {
         layout.add_prose(Part::Questions, &format!("  ? {question}\n"));
     }
-    if test.replay.is_some() {
+    if replayed.replay.is_some() {
         let is_long = test.events.is_some_and(|events| events > MAX_EVENTS);
-        let advice = if is_long && test.explanation.is_none() {
+        let advice = if test.replay.is_none() {
+            "A simulated run failed too. Press p to see it as a diagram, or r as text."
+        } else if is_long && test.explanation.is_none() {
             "This run is long. To see its key steps, press p (diagram) or r (text)."
         } else {
             "Press p to see this run as a diagram, or r to see it as text."
@@ -84,7 +99,7 @@ pub fn failure_screen(lab: &Lab, stage: &Stage, result: &StageResult, test: &Tes
     let stage_line = header::stage_line(lab, stage);
     layout.add_header(&format!("{}\n  book\n{stage_line}", header::NAME));
     layout.add_prose(Part::Top, &screen::heading(&lab.name, result));
-    add_failure(&mut layout, lab, stage, test);
+    add_failure(&mut layout, lab, stage, test, test);
 
     let text = format!(
         "{}\n  {}\n",

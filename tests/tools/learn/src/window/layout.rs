@@ -33,6 +33,8 @@ pub enum Part {
     /// What a test has drawn below its failure, such as a history.
     Drawing,
     Backtrace,
+    /// The faulty function.
+    Suspect,
     /// The steps to look at.
     LookAt,
     /// The operations involved in the failure, the faults, and the costs.
@@ -64,11 +66,12 @@ const ALL: usize = usize::MAX;
 /// rest come after it.
 ///
 /// Every part has to be listed, and its limits must not decrease.
-const PRIORITIES: [(Part, usize); 35] = [
+const PRIORITIES: [(Part, usize); 36] = [
     (Part::Header, ALL),
     (Part::Stage, ALL),
     (Part::Top, ALL),
     (Part::Verdict, 5),
+    (Part::Suspect, ALL),
     (Part::Next, ALL),
     (Part::Catch, 5),
     (Part::CatchNotes, ALL),

@@ -1,7 +1,7 @@
 //! The screen after a test run.
 //!
 //! In a terminal, it has to fit without scrolling, so it focuses on one thing: the first compiler
-//! error, the simplest failure, the open task, or the recap of a finished stage.
+//! error, the clearest failure, the open task, or the recap of a finished stage.
 
 use super::failure::{add_failure, add_printed, command_for_all_tests, indented};
 use super::header::FOOTER_ROWS;
@@ -28,6 +28,8 @@ const MAX_PASSED_ON_TOP: usize = 2;
 pub(super) struct Outcome {
     pub(super) result: StageResult,
     pub(super) built: Built,
+    /// The line that names the faulty function. It's empty until we've found that.
+    pub(super) suspect: String,
 }
 
 impl Outcome {
@@ -46,17 +48,25 @@ impl Outcome {
                 };
             }
         }
-        Outcome { result, built }
+        Outcome {
+            result,
+            built,
+            suspect: String::new(),
+        }
     }
 
-    /// Returns the failure that the window explains and replays.
+    /// Returns the failure that the window replays.
     pub(super) fn failure(&self) -> Option<&TestResult> {
         regressions::best_failure(slice::from_ref(&self.result)).map(|(_, test)| test)
     }
 
     /// Returns true if the code compiles, and no test reached a `todo!`.
     pub(super) fn are_tasks_written(&self) -> bool {
-        self.is_built() && self.result.count(Verdict::Todo) == 0
+        self.is_built() && !self.has_todos()
+    }
+
+    pub(super) fn has_todos(&self) -> bool {
+        self.result.count(Verdict::Todo) > 0
     }
 
     /// Returns the reason why no test ran, if the code breaks one of our rules.
@@ -134,9 +144,11 @@ impl Window<'_> {
             layout.add_prose(Part::Next, &self.next_steps()?);
         } else {
             match outcome.failure() {
-                Some(test) => {
+                Some(replayed) => {
+                    let test = self.failure_to_show(outcome).unwrap_or(replayed);
                     layout.add_prose(Part::Top, &self.task_of_failure(test));
-                    add_failure(layout, self.lab, self.stage, test);
+                    add_failure(layout, self.lab, self.stage, test, replayed);
+                    layout.add_prose(Part::Suspect, &outcome.suspect);
                     layout.add_prose(Part::Hints, &self.why_obvious_fails(test)?);
                     layout.add_prose(Part::Diagram, &self.diagram_offer());
                 }
@@ -162,7 +174,18 @@ impl Window<'_> {
         Ok(())
     }
 
-    fn summary(&self, Outcome { result, built }: &Outcome) -> Result<String, Error> {
+    /// Returns a failure that says more than the simulated run does, unless watching that run is the
+    /// point of the exercise.
+    fn failure_to_show<'o>(&self, outcome: &'o Outcome) -> Option<&'o TestResult> {
+        let step = self.short_course_step();
+        let has_obvious_version = step.is_some_and(|step| !step.obvious.is_empty());
+        if has_obvious_version || self.workbook.hunt.is_some() {
+            return None;
+        }
+        regressions::direct_failure(&outcome.result)
+    }
+
+    fn summary(&self, Outcome { result, built, .. }: &Outcome) -> Result<String, Error> {
         let progress = standing::load(self.workbook)?;
         let earlier = test_run::earlier_stage_advice(
             self.workbook,
@@ -212,7 +235,7 @@ impl Window<'_> {
 }
 
 /// Shows the first error, because later errors often follow from it.
-fn add_compile_error(layout: &mut Layout, Outcome { result, built }: &Outcome) {
+fn add_compile_error(layout: &mut Layout, Outcome { result, built, .. }: &Outcome) {
     let not_built = result.all().find(|test| test.verdict == Verdict::NotBuilt);
     let reason = not_built.map_or("", |test| &test.message);
     let (first_line, advice) = reason.split_once('\n').unwrap_or((reason, ""));

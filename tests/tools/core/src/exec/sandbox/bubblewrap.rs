@@ -55,7 +55,10 @@ pub fn linker_dirs() -> Vec<PathBuf> {
         .output();
     // Without `cc`, the user has configured another linker, or the first build will say so.
     output.map_or(Vec::new(), |output| {
-        gcc_dirs(&String::from_utf8_lossy(&output.stdout), env::home_dir().as_deref())
+        gcc_dirs(
+            &String::from_utf8_lossy(&output.stdout),
+            env::home_dir().as_deref(),
+        )
     })
 }
 
@@ -165,7 +168,13 @@ mod tests {
     fn a_gcc_in_the_home_directory_does_not_bring_its_neighbors() {
         for prefix in ["/home/ann", "/home/ann/.local"] {
             let dirs = gcc_dirs(&search_dirs(prefix), Some(Path::new("/home/ann")));
-            let expected = ["bin/cc", "bin/gcc", "lib/gcc", "libexec/gcc", "x86_64-linux"];
+            let expected = [
+                "bin/cc",
+                "bin/gcc",
+                "lib/gcc",
+                "libexec/gcc",
+                "x86_64-linux",
+            ];
             assert_eq!(dirs, expected.map(|dir| Path::new(prefix).join(dir)));
         }
     }

@@ -14,10 +14,9 @@ const stepButton = (number) => html`<button type="button" data-step="${number}">
 
 /** @param {Story['opening']} opening */
 const lookAt = ({ look_at: pointers, advice }) => {
-  const items = pointers.map(({ number, text, place, functions }) => {
-    const others = functions.length > 0 && html` <i class="rp-also">also runs: ${functions.join(', ')}</i>`;
-    return html`<li>${stepButton(number)}<span>${text} <i>${place}</i>${others}</span></li>`;
-  });
+  const items = pointers.map(
+    ({ number, text, place }) => html`<li>${stepButton(number)}<span>${text} <i>${place}</i></span></li>`,
+  );
   const list = items.length > 0 && html`<div class="rp-look"><b>Look at</b><ol>${items}</ol></div>`;
   return html`${list}${advice !== null && html`<p>${advice}</p>`}`;
 };

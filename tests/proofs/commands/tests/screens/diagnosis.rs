@@ -1,0 +1,126 @@
+//! `cargo lab` names the faulty function in the real lock lab, and keeps quiet when it can't know.
+
+use super::terminal::Terminal;
+use super::{CLIENT, RETRY, SET_TIMER, TODO, assert_screen};
+use crate::support::Said;
+use crate::support::laptop::Laptop;
+
+const TABLE: &str = "labs/lock/src/table.rs";
+
+/// A replacement in [`TABLE`].
+type Edit = (&'static str, &'static str);
+
+const RELEASES_ANY_LEASE: Edit = (
+    "is_some_and(|lease| lease.is_of(proof));\n        if ours",
+    "is_some();\n        if ours",
+);
+const KEEPS_EXPIRED_LEASES: Edit = (
+    "self.leases.get(name).filter(|lease| lease.lives(now))",
+    "self.leases.get(name)",
+);
+
+/// Returns a workbook in stage 1 of the lock, with our solution to it changed by `edits`.
+fn lock_with(edits: &[Edit]) -> Laptop {
+    let laptop = Laptop::with_settings(&[]);
+    for command in ["solution lock 1 --write --yes", "goto lock 1"] {
+        lab(&laptop, command).ends_with(0);
+    }
+
+    let mut table = laptop.read(TABLE);
+    for (old, new) in edits {
+        assert!(table.contains(old), "{old}");
+        table = table.replacen(old, new, 1);
+    }
+    laptop.save(TABLE, &table);
+    laptop
+}
+
+fn lab(laptop: &Laptop, command: &str) -> Said {
+    Said::of(laptop.cargo_lab(command).output().unwrap())
+}
+
+#[test]
+#[ignore = "compiles the real runner"]
+fn the_window_shows_the_direct_failure_and_then_the_function() {
+    let laptop = lock_with(&[RELEASES_ANY_LEASE]);
+    let mut window = Terminal::start(laptop.cargo_lab("watch"));
+    assert_screen("diagnosis-window", &window.window_with("Look in"));
+
+    let replay = lab(&laptop, "replay");
+    let (_, look_at) = replay.out.split_once("Look at\n").unwrap();
+    let first_step = look_at.split("\n    #").next().unwrap();
+    assert!(first_step.contains("Our version differs"), "{replay:?}");
+
+    // What we found out about the old code says nothing about the new code.
+    drop(window);
+    laptop.save(TABLE, &(laptop.read(TABLE) + "// Changed.\n"));
+    let replay = lab(&laptop, "replay");
+    assert!(
+        !replay.has("Look at").out.contains("Our version"),
+        "{replay:?}"
+    );
+}
+
+#[test]
+#[ignore = "compiles the real runner"]
+fn two_mistakes_are_named_despite_a_renamed_parameter_and_an_unfinished_task() {
+    let renamed = (
+        "name: &Name) -> Option<&Lease> {",
+        "lock: &Name) -> Option<&Lease> {\n let name = lock;",
+    );
+    let unfinished = (
+        "ttl: Duration) -> bool {\n        match",
+        "ttl: Duration) -> bool {\n todo!(\"task 1.4\");\n match",
+    );
+    let edits = [
+        RELEASES_ANY_LEASE,
+        KEEPS_EXPIRED_LEASES,
+        renamed,
+        unfinished,
+    ];
+    let said = lab(&lock_with(&edits), "test lock 1");
+    said.ends_with(1)
+        .has("Look in task 1.1, `get` (table.rs:")
+        .has("and task 1.3, `release` (table.rs:")
+        .has("With our versions of them and of your unfinished tasks, all");
+    assert!(!said.err.contains("swapped"), "{said:?}");
+}
+
+#[test]
+#[ignore = "compiles the real runner"]
+fn a_mistake_in_provided_code_blames_no_task() {
+    let provided = (
+        "fn is_of(&self, proof: &Proof) -> bool {",
+        "fn is_of(&self, proof: &Proof) -> bool {\n true ||",
+    );
+    let harmless = ("if ours {", "if ours && true {");
+    let said = lab(&lock_with(&[provided, harmless]), "test lock 1");
+    assert!(!said.ends_with(1).out.contains("Look in"), "{said:?}");
+}
+
+#[test]
+#[ignore = "compiles the real runner"]
+fn without_our_version_only_a_function_that_ran_alone_is_named() {
+    let laptop = Laptop::with_settings(&[]);
+    let retrying = laptop
+        .read(CLIENT)
+        .replacen(TODO, SET_TIMER, 1)
+        .replace(TODO, RETRY);
+    laptop.save(CLIENT, &retrying);
+    let said = lab(&laptop, "test rpc 1");
+    assert!(!said.ends_with(1).out.contains("Look in"), "{said:?}");
+
+    // Whichever node starts first, no other function gets to run.
+    for file in [CLIENT, "labs/rpc/src/server.rs"] {
+        let text = laptop.read(file);
+        let boot = text.find("fn boot(").unwrap();
+        let (before, rest) = text.split_at(boot);
+        laptop.save(
+            file,
+            &(before.to_string() + &rest.replacen('{', "{ panic!();", 1)),
+        );
+    }
+    lab(&laptop, "test rpc 1")
+        .has("`boot` (")
+        .has("It's the only function of yours");
+}

@@ -1,0 +1,288 @@
+//! The functions and fields that the learner wrote, and which of them depend on each other.
+//!
+//! We only look at words, not at types, so two helpers or fields with the same name count as one.
+
+use lab_base::portable::slashed;
+use lab_core::source::authorship::Skeleton;
+use lab_source::rust_text::{functions, words};
+use lab_source::skeleton::{self, Sources};
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::path::PathBuf;
+
+/// One of the learner's functions.
+pub struct Function {
+    /// Its file in the lab, such as `src/election.rs`.
+    pub file: PathBuf,
+    /// Its type and name, such as `LockTable::renew`.
+    pub path: String,
+    /// Its bytes, from `fn` to the closing brace.
+    pub range: Range<usize>,
+    /// Its lines, counting from 1.
+    pub lines: Range<usize>,
+    /// The tasks that it belongs to. A helper has none.
+    pub tasks: Vec<String>,
+    /// Whether it has a `todo!`.
+    pub is_unfinished: bool,
+    /// The words in its code.
+    mentions: BTreeSet<String>,
+    /// The `name` of each `.name` in its code that isn't a call.
+    fields: BTreeSet<String>,
+}
+
+impl Function {
+    /// Returns its name without its type.
+    pub fn name(&self) -> &str {
+        self.path.rsplit("::").next().unwrap_or_default()
+    }
+
+    /// Returns a phrase such as ``task 2.6, `on_appended` (replication.rs:210)``.
+    pub fn describe(&self) -> String {
+        let task = match &self.tasks[..] {
+            [task] => format!("task {task}, "),
+            _ => String::new(),
+        };
+        let file = self.file.file_name().unwrap_or_default().display();
+        format!("{task}`{}` ({file}:{})", self.name(), self.lines.start)
+    }
+
+    /// Returns true if `location` is in this function. It looks like `labs/raft/src/log.rs:7`, and
+    /// may have a column too.
+    pub fn contains(&self, location: &str) -> bool {
+        let after_file = location.rsplit_once(&format!("/{}:", slashed(&self.file)));
+        let line = after_file.and_then(|(_, rest)| rest.split(':').next()?.parse().ok());
+        line.is_some_and(|line| self.lines.contains(&line))
+    }
+
+    /// Returns true if its code has the name of `other`.
+    pub fn calls(&self, other: &Function) -> bool {
+        self.mentions.contains(other.name())
+    }
+
+    /// Returns true if it reads or sets `field`. Outside of a task, giving the field its first value
+    /// doesn't count, because that code stays the same in every experiment.
+    fn uses(&self, field: &Field) -> bool {
+        let has_literal = !self.tasks.is_empty()
+            && self.mentions.contains(&field.name)
+            && (self.mentions.contains(&field.owner) || self.mentions.contains("Self"));
+        has_literal || self.fields.contains(&field.name)
+    }
+}
+
+/// A named field of a struct, or of one of an enum's variants.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Field {
+    /// The struct or the variant.
+    owner: String,
+    name: String,
+}
+
+/// What the learner has added to a lab's skeleton, or has to.
+pub struct OwnCode {
+    /// In the order of their files and lines.
+    pub functions: Vec<Function>,
+    /// The fields that they added to our types.
+    added_fields: Vec<Field>,
+}
+
+impl OwnCode {
+    pub fn new(sources: &Sources, skeleton: &Skeleton) -> OwnCode {
+        let mut functions = Vec::new();
+        let mut added_fields = Vec::new();
+        for (file, text) in sources {
+            let original = skeleton.sources.get(file).map_or("", String::as_str);
+            if text != original {
+                added_fields.extend(added_to(original, text));
+            }
+
+            let line_ends: Vec<usize> = text.match_indices('\n').map(|(end, _)| end).collect();
+            let line_at = |offset| 1 + line_ends.partition_point(|&end| end < offset);
+            for own in skeleton.own_functions(file, text) {
+                let source = &text[own.range.clone()];
+                // A task can be a function inside of a provided one.
+                let tasks = own.tasks.into_iter().chain(skeleton::labels(source));
+                let words = words(source);
+                functions.push(Function {
+                    file: file.clone(),
+                    path: own.path,
+                    lines: line_at(own.range.start)..line_at(own.range.end) + 1,
+                    range: own.range,
+                    tasks: tasks.map(String::from).collect(),
+                    is_unfinished: words.windows(2).any(|pair| pair == ["todo", "!"]),
+                    mentions: words.iter().map(|word| word.to_string()).collect(),
+                    fields: accessed_fields(&words),
+                });
+            }
+        }
+        OwnCode {
+            functions,
+            added_fields,
+        }
+    }
+
+    /// Returns the helpers that all of `tasks` call, directly or not.
+    pub fn common_helpers<'c>(&'c self, tasks: &[&'c Function]) -> Vec<&'c Function> {
+        let called: Vec<Vec<&Function>> =
+            tasks.iter().map(|task| self.with_helpers(task)).collect();
+        self.functions
+            .iter()
+            .filter(|function| function.tasks.is_empty())
+            .filter(|helper| called.iter().all(|code| contains(code, helper)))
+            .collect()
+    }
+
+    /// Returns true if `task` and some other code both use a field that the learner added.
+    pub fn shares_added_field(&self, task: &Function) -> bool {
+        let own_code = self.with_helpers(task);
+        let is_in = |code: &[&Function], field| code.iter().any(|function| function.uses(field));
+        let mut others = self
+            .functions
+            .iter()
+            .filter(|other| !contains(&own_code, other));
+        let own_fields: Vec<&Field> = self
+            .added_fields
+            .iter()
+            .filter(|field| is_in(&own_code, field))
+            .collect();
+        !own_fields.is_empty()
+            && others.any(|other| {
+                let code = self.with_helpers(other);
+                own_fields.iter().any(|field| is_in(&code, field))
+            })
+    }
+
+    /// Returns `function`, followed by the helpers that it calls, directly or not.
+    fn with_helpers<'c>(&'c self, function: &'c Function) -> Vec<&'c Function> {
+        let mut found = vec![function];
+        let mut next = 0;
+        while let Some(&caller) = found.get(next) {
+            next += 1;
+            for helper in self.functions.iter().filter(|other| other.tasks.is_empty()) {
+                if caller.calls(helper) && !contains(&found, helper) {
+                    found.push(helper);
+                }
+            }
+        }
+        found
+    }
+}
+
+fn contains(functions: &[&Function], wanted: &Function) -> bool {
+    functions.iter().any(|other| std::ptr::eq(*other, wanted))
+}
+
+fn accessed_fields(words: &[&str]) -> BTreeSet<String> {
+    let accesses = words.windows(3).filter_map(|window| match window {
+        [".", name, next] if *next != "(" => Some(name.to_string()),
+        _ => None,
+    });
+    accesses.collect()
+}
+
+/// Returns the fields that `text` adds to the types in `original`. The fields of a new type don't
+/// matter, because our functions never see one.
+fn added_to(original: &str, text: &str) -> Vec<Field> {
+    let ours = declared_fields(original);
+    let is_added = |field: &Field| {
+        !ours.contains(field) && ours.iter().any(|other| other.owner == field.owner)
+    };
+    declared_fields(text).into_iter().filter(is_added).collect()
+}
+
+/// Returns each `name: Type` outside of the functions in `text`.
+fn declared_fields(text: &str) -> BTreeSet<Field> {
+    let mut outside = text.to_string();
+    for function in functions(text).iter().rev() {
+        outside.replace_range(function.start..function.end, " ");
+    }
+
+    let mut fields = BTreeSet::new();
+    let mut owner = "";
+    // Between `struct Name` and its brace, the words are generics and bounds.
+    let mut is_in_header = false;
+    for window in words(&outside).windows(3) {
+        match *window {
+            [_, "struct", name] => (owner, is_in_header) = (name, true),
+            [_, _, ";"] => is_in_header = false,
+            [_, _, "{"] if is_in_header => is_in_header = false,
+            [_, variant, "{"] => owner = variant,
+            [name, ":", next] if name.starts_with(char::is_lowercase) && next != ":" => {
+                fields.insert(Field {
+                    owner: owner.into(),
+                    name: name.into(),
+                });
+            }
+            _ => {}
+        }
+    }
+    fields
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SKELETON: &str = "struct Log { len: u8 }\n\
+        /// **Task 1.1**\nfn push() { todo!() }\n\
+        /// **Task 1.2**\nfn pop() { todo!() }\n\
+        /// **Task 1.3**\nfn clear() { todo!() }\n";
+
+    fn own_code(bodies: [&str; 3], helpers: &str) -> OwnCode {
+        let mut text = SKELETON.replace("len: u8", "len: u8, is_dirty: bool");
+        for body in bodies {
+            text = text.replacen("todo!()", body, 1);
+        }
+        let file = |text: &str| Sources::from([("src/log.rs".into(), text.into())]);
+        let mut skeleton = Skeleton::default();
+        skeleton.sources = file(SKELETON);
+        OwnCode::new(&file(&(text + helpers)), &skeleton)
+    }
+
+    fn which(code: &OwnCode, test: fn(&OwnCode, &Function) -> bool) -> [bool; 3] {
+        [0, 1, 2].map(|index| test(code, &code.functions[index]))
+    }
+
+    #[test]
+    fn tasks_share_an_added_field_even_through_helpers() {
+        let helpers = "fn mark() { touch() }\nfn touch() { log.is_dirty = true }";
+        let code = own_code(["mark()", "if log.is_dirty {}", "log.len = 0"], helpers);
+        assert_eq!(code.common_helpers(&[&code.functions[0]]).len(), 2);
+        assert!(
+            code.common_helpers(&[&code.functions[0], &code.functions[1]])
+                .is_empty()
+        );
+        assert_eq!(
+            which(&code, OwnCode::shares_added_field),
+            [true, true, false]
+        );
+        assert_eq!(code.functions[1].describe(), "task 1.2, `pop` (log.rs:5)");
+    }
+
+    #[test]
+    fn a_task_that_gives_a_field_its_first_value_shares_it_but_other_code_does_not() {
+        let new_log = "Log { len: 0, is_dirty: false }";
+        let code = own_code(["log.is_dirty = true", "log.len -= 1", new_log], "");
+        assert_eq!(
+            which(&code, OwnCode::shares_added_field),
+            [true, false, true]
+        );
+
+        let code = own_code(
+            ["log.is_dirty = true", "", ""],
+            &format!("fn new() {{ {new_log} }}"),
+        );
+        assert_eq!(which(&code, OwnCode::shares_added_field), [false; 3]);
+    }
+
+    #[test]
+    fn a_field_is_added_if_one_of_our_types_did_not_have_it() {
+        let original = "struct A<T: Ord> where T: Eq { until: T }\nenum E { B { id: u8 }, C }";
+        let text = original.replace("id: u8", "id: u8, until: std::time::Duration");
+        let added = added_to(original, &(text + "struct Guard { key: u8 }"));
+        let names: Vec<[&str; 2]> = added
+            .iter()
+            .map(|field| [&*field.owner, &*field.name])
+            .collect();
+        assert_eq!(names, [["B", "until"]]);
+    }
+}
