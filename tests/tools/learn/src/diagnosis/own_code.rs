@@ -24,7 +24,7 @@ pub struct Function {
     pub tasks: Vec<String>,
     /// Whether it has a `todo!`.
     pub is_unfinished: bool,
-    /// The words in its code.
+    /// The words in its code, after `fn` and its name.
     mentions: BTreeSet<String>,
     /// The `name` of each `.name` in its code that isn't a call.
     fields: BTreeSet<String>,
@@ -109,7 +109,7 @@ impl OwnCode {
                     range: own.range,
                     tasks: tasks.map(String::from).collect(),
                     is_unfinished: words.windows(2).any(|pair| pair == ["todo", "!"]),
-                    mentions: words.iter().map(|word| word.to_string()).collect(),
+                    mentions: words.iter().skip(2).map(|word| word.to_string()).collect(),
                     fields: accessed_fields(&words),
                 });
             }
@@ -272,6 +272,15 @@ mod tests {
             &format!("fn new() {{ {new_log} }}"),
         );
         assert_eq!(which(&code, OwnCode::shares_added_field), [false; 3]);
+    }
+
+    #[test]
+    fn a_function_does_not_call_another_that_only_has_the_same_name() {
+        let code = own_code(["", "log.push()", ""], "impl Queue { fn push() {} }");
+        let [push, pop, _, namesake] = &code.functions[..] else {
+            panic!("the code has four functions");
+        };
+        assert!(!push.calls(namesake) && pop.calls(namesake));
     }
 
     #[test]
