@@ -14,6 +14,7 @@ fn first_test(copy: &Copy) -> (String, String) {
     (text("verdict"), text("message"))
 }
 
+#[cfg(unix)]
 #[track_caller]
 fn is_not_built(copy: &Copy, why: &str) {
     let (verdict, message) = first_test(copy);
