@@ -1,12 +1,12 @@
 //! Works out which of the learner's functions made their tests fail.
 //!
-//! Where we have our own version of a task, we find out by experiment. [`swaps`] builds a copy of the
-//! lab with both versions of each task, and [`search`] reruns the failed tests on different mixes of
-//! them. [`first_step`] then compares the failed run with one that uses our version. Without our
-//! versions, [`coverage`] goes by which functions each test ran.
+//! Where we have our own version of a task, we find out by experiment. [`swaps`] builds a copy of
+//! the lab with both versions of each task, and [`search`] reruns the failed tests on different
+//! mixes of them. [`first_step`] then compares the failed run with one that uses our version.
+//! Without our versions, [`coverage`] goes by which functions each test ran.
 //!
-//! All of this happens after the results have been shown and saved, and never changes them. Naming a
-//! correct function would send the learner the wrong way, so when in doubt, we say nothing.
+//! All of this happens after the results have been shown and saved, and never changes them. Naming
+//! a correct function would send the learner the wrong way, so when in doubt, we say nothing.
 
 mod coverage;
 mod first_step;
@@ -197,7 +197,7 @@ fn rerun_settings(settings: &Settings, tests: &[&TestResult]) -> Settings {
     }
 }
 
-/// Words the result of an experiment in which our versions of `functions` made `failures` tests pass.
+/// Describes an experiment in which our versions of `functions` made `failures` tests pass.
 fn describe(code: &OwnCode, functions: &[&Function], failures: usize, has_todos: bool) -> String {
     let names: Vec<String> = functions
         .iter()

@@ -237,6 +237,42 @@ pub fn comments(source: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
+/// Returns the range of each parameter's pattern in `function`, which starts at its `fn`. That's
+/// `mut now` for `mut now: Time`, and all of a receiver such as `&self`.
+pub fn parameter_patterns(function: &str) -> Vec<Range<usize>> {
+    let tokens = tokens(function);
+    let pattern = |parameter: &[Range<usize>]| {
+        let is_colon = |token: &Range<usize>| &function[token.clone()] == ":";
+        let before_type = parameter.split(is_colon).next()?;
+        Some(before_type.first()?.start..before_type.last()?.end)
+    };
+
+    let mut patterns = Vec::new();
+    let mut depth = 0;
+    let mut start = None;
+    for (index, token) in tokens.iter().enumerate() {
+        let word = &function[token.clone()];
+        match (word, depth, start) {
+            ("(", 0, None) => start = Some(index + 1),
+            ("," | ")", 1, Some(first)) => {
+                patterns.extend(pattern(&tokens[first..index]));
+                if word == ")" {
+                    break;
+                }
+                start = Some(index + 1);
+            }
+            _ => {}
+        }
+        match word {
+            "(" | "[" | "{" | "<" => depth += 1,
+            // The `>` in `->` doesn't close anything.
+            ")" | "]" | "}" | ">" if !function[..token.end].ends_with("->") => depth -= 1,
+            _ => {}
+        }
+    }
+    patterns
+}
+
 /// Returns the text of each of the [`tokens`].
 pub fn words(source: &str) -> Vec<&str> {
     tokens(source)

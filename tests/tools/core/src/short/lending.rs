@@ -10,7 +10,7 @@ use crate::text::remarks::without_remarks;
 use lab_base::portable::slashed;
 use lab_source::file_list;
 use lab_source::markers;
-use lab_source::rust_text::{code_only, comments, tokens, words};
+use lab_source::rust_text::{code_only, comments, parameter_patterns, tokens, words};
 use lab_source::skeleton::{self, Sources, Task};
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -79,8 +79,8 @@ pub fn untouched(sources: &Sources) -> Vec<String> {
 }
 
 /// Fills in every untouched task that isn't in `own`, and returns the files that changed. Code that
-/// we lent earlier is brought up to date, unless the learner has edited it. Our code needs our names
-/// for the parameters, so it brings them along.
+/// we lent earlier is brought up to date, unless the learner has edited it. Our code needs our
+/// names for the parameters, so it brings them along.
 ///
 /// A task in `own` may have been lent by a release that had different steps. If so, it's handed
 /// over to the learner.
@@ -201,7 +201,8 @@ fn matching_task(other: &str, text: &str, task: &Task) -> Option<Task> {
 
 /// A function's signature, split into what only its body depends on and what its callers do.
 struct Signature<'t> {
-    /// The byte range of each parameter's pattern, such as `mut count`. A receiver doesn't have one.
+    /// The byte range of each parameter's pattern, such as `mut count`. A receiver doesn't have
+    /// one.
     patterns: Vec<Range<usize>>,
     /// The other tokens from `fn` on, without commas, which rustfmt adds and removes.
     rest: Vec<&'t str>,
@@ -214,14 +215,11 @@ impl<'t> Signature<'t> {
         let mut tokens = tokens(before);
         tokens.retain(|token| token.start >= start);
 
-        let patterns: Vec<Range<usize>> = parameters(text, &tokens)
+        let patterns: Vec<Range<usize>> = parameter_patterns(&before[start..])
             .into_iter()
-            .filter_map(|parameter| {
-                let colon = parameter
-                    .iter()
-                    .position(|token| &text[token.clone()] == ":")?;
-                Some(parameter[0].start..parameter[..colon].last()?.end)
-            })
+            .map(|range| start + range.start..start + range.end)
+            // Only a receiver has no type.
+            .filter(|range| words(&before[range.end..]).first() == Some(&":"))
             .collect();
         let rest = tokens
             .into_iter()
@@ -231,34 +229,6 @@ impl<'t> Signature<'t> {
             .collect();
         Signature { patterns, rest }
     }
-}
-
-/// Returns the tokens of each parameter, given the `tokens` of a signature in `text`.
-fn parameters<'t>(text: &str, tokens: &'t [Range<usize>]) -> Vec<&'t [Range<usize>]> {
-    let mut parameters = Vec::new();
-    let mut depth = 0;
-    let mut start = None;
-    for (index, token) in tokens.iter().enumerate() {
-        let word = &text[token.clone()];
-        match (word, depth, start) {
-            ("(", 0, None) => start = Some(index + 1),
-            ("," | ")", 1, Some(first)) => {
-                parameters.push(&tokens[first..index]);
-                if word == ")" {
-                    break;
-                }
-                start = Some(index + 1);
-            }
-            _ => {}
-        }
-        match word {
-            "(" | "[" | "{" | "<" => depth += 1,
-            // The `>` in `->` doesn't close anything.
-            ")" | "]" | "}" | ">" if !text[..token.end].ends_with("->") => depth -= 1,
-            _ => {}
-        }
-    }
-    parameters
 }
 
 /// Returns the body of each function that belongs to `task`.

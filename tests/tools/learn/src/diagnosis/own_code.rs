@@ -59,8 +59,8 @@ impl Function {
         self.mentions.contains(other.name())
     }
 
-    /// Returns true if it reads or sets `field`. Outside of a task, giving the field its first value
-    /// doesn't count, because that code stays the same in every experiment.
+    /// Returns true if it reads or sets `field`. Outside of a task, giving the field its first
+    /// value doesn't count, because that code stays the same in every experiment.
     fn uses(&self, field: &Field) -> bool {
         let has_literal = !self.tasks.is_empty()
             && self.mentions.contains(&field.name)

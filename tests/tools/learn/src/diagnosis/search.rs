@@ -1,9 +1,9 @@
 //! Decides which mixes of the learner's functions and ours to try, and what their results prove.
 //!
 //! We only blame a function on two independent pieces of evidence. The failed tests have to pass
-//! once we replace it, and it has to fail a test even when every other function is ours. Either one
-//! alone could mislead: our version of a correct function may happen to avoid the faulty one, and a
-//! function may be wrong without causing today's failures.
+//! once we replace it, and it has to fail a test even when the other candidates are ours. Either
+//! one alone could mislead: our version of a correct function may happen to avoid the faulty one,
+//! and a function may be wrong without causing today's failures.
 
 use lab_base::error::Error;
 use std::collections::BTreeSet;
@@ -24,8 +24,8 @@ pub struct Search<'a, T> {
 }
 
 impl<T: Copy> Search<'_, T> {
-    /// Returns the functions that make the tests fail, or `None` if we can't be sure. `failing` runs
-    /// some tests on a mix, and returns those that don't pass.
+    /// Returns the functions that make the tests fail, or `None` if we can't be sure. `failing`
+    /// runs some tests on a mix, and returns those that don't pass.
     pub fn run(
         &self,
         mut failing: impl FnMut(&Mix, &[T]) -> Result<Vec<T>, Error>,

@@ -1,5 +1,5 @@
-//! Remembers the last diagnosis in `.lab/traces/diagnosis.json`, so that a replay can use it without
-//! repeating the experiments. It only applies while the code stays the same.
+//! Remembers the last diagnosis in `.lab/traces/diagnosis.json`, so that a replay can use it
+//! without repeating the experiments. It only applies while the code stays the same.
 
 use super::own_code::Function;
 use lab_base::error::Error;
@@ -74,8 +74,8 @@ impl Stored {
         Ok((code.is_some() && code == stored.code).then_some(stored))
     }
 
-    /// Makes the faulty functions the only suspects in `file`, if it's from one of their tests. If it
-    /// has the run that we compared with ours, this also marks the step.
+    /// Makes the faulty functions the only suspects in `file`, if it's from one of their tests. If
+    /// it has the run that we compared with ours, this also marks the step.
     pub fn mark(&self, file: &mut TraceFile) {
         if !self.tests.contains(&file.trace.test) {
             return;

@@ -3,11 +3,12 @@
 //! Our version goes at the start of their function, on the same line:
 //!
 //! ```text
-//! fn renew(&mut self, time: Time) -> bool { if crate::ours::is_on(3) { let (now,) = (time,); return {…}; }
+//! fn renew(time: Time) { if crate::ours::is_on(3) { let (now,) = (time,); return {…}; }
 //! ```
 //!
 //! One build then serves every experiment, because `LAB_OURS` chooses the versions at run time. The
-//! copy is a package of its own and its compiler output is hidden, so the learner never sees our code.
+//! copy is a package of its own and its compiler output is hidden, so the learner never sees our
+//! code.
 
 use super::own_code::{Function, OwnCode};
 use super::rerun_settings;
@@ -25,7 +26,7 @@ use lab_core::workbook::manifest::Stage;
 use lab_core::workbook::tables::set;
 use lab_core::workbook::verdict::{TestResult, Verdict};
 use lab_source::markers;
-use lab_source::rust_text::{next_body, tokens, words};
+use lab_source::rust_text::{next_body, parameter_patterns, tokens, words};
 use lab_source::skeleton::Sources;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -127,8 +128,8 @@ impl<'c> Program<'c> {
         Ok(None)
     }
 
-    /// Returns the functions that an experiment can blame. An unfinished task is always ours, so that
-    /// a test can get past it.
+    /// Returns the functions that an experiment can blame. An unfinished task is always ours, so
+    /// that a test can get past it.
     pub fn candidates(&self) -> Vec<usize> {
         let swaps = self.swaps.iter();
         let finished = swaps.filter(|swap| !swap.function.is_unfinished);
@@ -264,7 +265,6 @@ fn find_swaps<'c>(code: &'c OwnCode, theirs: &Sources, ours: &Sources) -> Vec<Sw
                 .filter(|(path, _)| *path == function.path);
             if let (Some((_, range)), None) = (matches.next(), matches.next())
                 && let Some(edit) = edit(
-                    file,
                     &theirs[file],
                     function,
                     &our_text[range.clone()],
@@ -285,14 +285,7 @@ fn find_swaps<'c>(code: &'c OwnCode, theirs: &Sources, ours: &Sources) -> Vec<Sw
 
 /// Returns the edit that adds the function `ours` to the learner's `function` in `text`, or `None`
 /// if they're the same or can't share a signature.
-fn edit(
-    file: &Path,
-    text: &str,
-    function: &Function,
-    ours: &str,
-    imports: &str,
-    index: usize,
-) -> Option<Edit> {
+fn edit(text: &str, function: &Function, ours: &str, imports: &str, index: usize) -> Option<Edit> {
     let theirs = &text[function.range.clone()];
     if words(theirs) == words(ours) {
         return None;
@@ -318,50 +311,13 @@ fn edit(
         "if crate::ours::is_on({index}) {{ {imports} let ({patterns}) = ({values}); return {body}; }}"
     );
     let entry = edits::function_entry(text, function.range.start)?;
-    Some(Edit::insert(file, entry, &code))
+    Some(Edit::insert(&function.file, entry, &code))
 }
 
 /// Returns the words of each parameter's pattern, such as `mut now` for `mut now: Time`.
 fn parameters(function: &str) -> Vec<Vec<&str>> {
-    let words = words(function);
-    let mut patterns = Vec::new();
-    let mut parameter = Vec::new();
-    let mut is_in_list = false;
-    let mut depth = 0;
-    for pair in words.windows(2) {
-        let word = pair[1];
-        match word {
-            "(" if depth == 0 => {
-                is_in_list = true;
-                depth = 1;
-                continue;
-            }
-            "(" | "[" | "{" | "<" => depth += 1,
-            // The `>` in `->` doesn't close anything.
-            ")" | "]" | "}" | ">" if pair[0] != "-" => depth -= 1,
-            _ => {}
-        }
-
-        if !is_in_list {
-            continue;
-        }
-        if depth > 1 || (depth == 1 && word != ",") {
-            parameter.push(word);
-            continue;
-        }
-        if !parameter.is_empty() {
-            patterns.push(
-                parameter
-                    .drain(..)
-                    .take_while(|word| *word != ":")
-                    .collect(),
-            );
-        }
-        if depth == 0 {
-            break;
-        }
-    }
-    patterns
+    let patterns = parameter_patterns(function).into_iter();
+    patterns.map(|range| words(&function[range])).collect()
 }
 
 /// Returns the `use` items at the top level of `ours` that the learner has changed or removed.

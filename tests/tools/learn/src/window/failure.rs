@@ -13,8 +13,8 @@ use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 const COLUMNS: usize = 80;
 const ROWS: usize = 24;
 
-/// Adds the failure's message, the evidence for it, and advice on how to see more. `replayed` is the
-/// failure that the keys replay, which may be another one.
+/// Adds the failure's message, the evidence for it, and advice on how to see more. `replayed` is
+/// the failure that the keys replay, which may be another one.
 pub(super) fn add_failure(
     layout: &mut Layout,
     lab: &Lab,

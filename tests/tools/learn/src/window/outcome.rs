@@ -174,8 +174,8 @@ impl Window<'_> {
         Ok(())
     }
 
-    /// Returns a failure that says more than the simulated run does, unless watching that run is the
-    /// point of the exercise.
+    /// Returns a failure that says more than the simulated run does, unless watching that run is
+    /// the point of the exercise.
     fn failure_to_show<'o>(&self, outcome: &'o Outcome) -> Option<&'o TestResult> {
         let step = self.short_course_step();
         let has_obvious_version = step.is_some_and(|step| !step.obvious.is_empty());

@@ -25,8 +25,8 @@ impl Search {
 }
 
 impl<'w> Window<'w> {
-    /// Starts the search if a test failed. Otherwise it only builds its program, which takes several
-    /// times as long the first time in a stage, while the learner is reading their task.
+    /// Starts the search if a test failed. Otherwise it only builds its program, which takes
+    /// several times as long the first time in a stage, while the learner is reading their task.
     pub(super) fn start_search(&mut self, scope: Scope<'_, 'w>, outcome: &Outcome) {
         let has_failure = self.has_failure;
         let is_worth_preparing = !self.is_search_prepared && outcome.has_todos();
