@@ -46,7 +46,7 @@ fn a_send_loop_is_called_one() {
         Odd::ManyEffects,
         &[
             "no send loop",
-            "one handler of left (n0) asks for 20001 effects",
+            "one handler of left asks for 20001 effects",
         ],
     );
 }
@@ -55,7 +55,7 @@ fn a_send_loop_is_called_one() {
 fn an_operation_that_is_never_answered_is_named() {
     says(
         Odd::Mute,
-        &["every operation is answered", "left (n0) was asked 1 at"],
+        &["every operation is answered", "left was asked 1 at"],
     );
 }
 
@@ -70,7 +70,7 @@ fn answers_that_nobody_waits_for_are_named() {
 
 #[test]
 fn an_unknown_address_and_a_lossy_message_are_named() {
-    says(Odd::Stranger, &["known addresses", "left (n0) sends to n7"]);
+    says(Odd::Stranger, &["known addresses", "left sends to n7"]);
     says(
         Odd::LossyWire,
         &["survive the wire", "hidden: 5", "hidden: 0"],

@@ -221,7 +221,7 @@ fn an_answer_that_its_retry_has_overtaken_is_blamed_on_its_own_node() {
         run.run_for(ms(20));
     });
     assert!(
-        report.contains("server (n1) answers 0 with 999"),
+        report.contains("server answers 0 with 999"),
         "{report}"
     );
 }

@@ -40,7 +40,7 @@ fn a_node_may_stop_itself_if_the_scenario_says_so() {
     };
     assert_eq!(stop("the sum is"), "");
     let other = stop("broken disk");
-    assert!(other.contains("a panic: left (n0) panicked at"), "{other}");
+    assert!(other.contains("a panic: left panicked at"), "{other}");
 }
 
 #[test]

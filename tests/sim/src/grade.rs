@@ -336,6 +336,10 @@ impl Test {
         self.traced = true;
 
         if let Some(failure) = failure {
+            let nodes = trace.nodes.iter();
+            self.names = nodes
+                .map(|node| (Addr(node.id), node.name.clone()))
+                .collect();
             let mut failed = Failed::from_failure(&failure);
             failed.location = failed.location.or(Some(location));
             if let Some(run_name) = run_name {

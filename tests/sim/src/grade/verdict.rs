@@ -5,7 +5,7 @@ use super::Test;
 use super::failed::Failed;
 use crate::key::{FaultKey, KIT_VERSION};
 use crate::panics::{self, Panic};
-use crate::scenario::names::name_remaining;
+use crate::scenario::names::{name_remaining, without_addresses};
 use crate::trace::line_of;
 use node::driver::take_probes;
 use sim_trace::protocol::{Record, Verdict};
@@ -31,7 +31,8 @@ impl Test {
             None => Failed::new(Verdict::Passed, self.invariant, ""),
         };
 
-        // A panic's message is the learner's own text, so we leave it as it is.
+        result.message = without_addresses(&self.names, &result.message);
+        // A panic's message is the learner's own text, so we leave the rest of it as it is.
         if result.verdict == Verdict::Failed {
             result.message = name_remaining(&self.names, &result.message);
         }

@@ -1,8 +1,8 @@
 //! Replaces addresses with node names in text that a learner reads, such as a violation's message.
 //!
 //! That takes two passes. [`Scenario::with_names`] writes the message in a trace, where the
-//! debugger needs each node's address to appear once. [`name_remaining`] then finishes the message
-//! in a test's result.
+//! debugger needs each node's address to appear once. A test's result only has the names, which is
+//! the work of [`without_addresses`] and [`name_remaining`].
 
 use super::Scenario;
 use node::{Addr, Node};
@@ -37,13 +37,16 @@ fn introduce(names: &[(Addr, String)], text: &str, only_names: bool) -> String {
     })
 }
 
-/// Replaces every address in `text` with its name, unless it already follows that name, as in
-/// `client C (n3)`.
-pub(crate) fn name_remaining(names: &[(Addr, String)], text: &str) -> String {
-    replace_addresses(names, text, &mut |index, before| {
-        let (_, name) = &names[index];
-        (!before.ends_with(&format!("{name} ("))).then(|| name.clone())
+/// Removes each address that follows its node's name, so `client C (n3)` becomes `client C`.
+pub(crate) fn without_addresses(names: &[(Addr, String)], text: &str) -> String {
+    names.iter().fold(text.to_string(), |text, (addr, name)| {
+        text.replace(&format!("{name} ({addr})"), name)
     })
+}
+
+/// Replaces every address in `text` with its name.
+pub(crate) fn name_remaining(names: &[(Addr, String)], text: &str) -> String {
+    replace_addresses(names, text, &mut |index, _| Some(names[index].1.clone()))
 }
 
 /// Calls `replacement` for each word that's an address in `names`, with the address's index and the
@@ -80,7 +83,7 @@ mod tests {
         let names = [(Addr(1), "S1".to_string()), (Addr(2), "S2".to_string())];
         let first = introduce(&names, "n1 has Some(n2), [(n1, n7)], in1 and n1", false);
         assert_eq!(first, "S1 (n1) has Some(n2), [(n1, n7)], in1 and S1");
-        let second = name_remaining(&names, &first);
-        assert_eq!(second, "S1 (n1) has Some(S2), [(S1, n7)], in1 and S1");
+        let second = name_remaining(&names, &without_addresses(&names, &first));
+        assert_eq!(second, "S1 has Some(S2), [(S1, n7)], in1 and S1");
     }
 }

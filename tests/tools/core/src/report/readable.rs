@@ -35,20 +35,6 @@ pub fn without_codes(text: &str) -> String {
     kept.join(" ")
 }
 
-/// Removes the address after a node's name: "S1 (n1) leads" becomes "S1 leads". The debugger's
-/// steps, which follow the message, only use names.
-pub fn without_addresses(text: &str) -> String {
-    let mut pieces = text.split(" (n");
-    let mut kept = pieces.next().unwrap_or_default().to_string();
-    for piece in pieces {
-        match piece.split_once(')') {
-            Some((number, rest)) if number.parse::<u32>().is_ok() => kept += rest,
-            _ => kept += &format!(" (n{piece}"),
-        }
-    }
-    kept
-}
-
 /// Returns true if `word` looks like an invariant's code, such as `D-I2`.
 pub fn is_code(word: &str) -> bool {
     word.split_once("-I").is_some_and(|(lab, number)| {
@@ -59,14 +45,7 @@ pub fn is_code(word: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{without_addresses, without_codes};
-
-    #[test]
-    fn only_an_address_after_a_name_is_removed() {
-        let message = "S1 (n1) sent bank B (n12) (not yet) the pair (n3, 4) and Some(n4)";
-        let expected = "S1 sent bank B (not yet) the pair (n3, 4) and Some(n4)";
-        assert_eq!(without_addresses(message), expected);
-    }
+    use super::without_codes;
 
     #[test]
     fn only_a_code_in_front_of_a_name_is_removed() {

@@ -7,7 +7,7 @@
 use crate::console;
 use crate::limits::Enforced;
 use crate::report::costs;
-use crate::report::readable::{is_code, without_addresses, without_codes, wrap_to_terminal};
+use crate::report::readable::{is_code, without_codes, wrap_to_terminal};
 use crate::run::regressions::fault_count;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab_base::style::{self, Color, paint};
@@ -308,7 +308,7 @@ pub fn invariant(test: &TestResult) -> String {
 }
 
 /// Returns a test's message without invariant codes. If a check failed, the message starts with the
-/// name of its invariant, provided that we know it, and calls nodes only by their names.
+/// name of its invariant, provided that we know it.
 pub fn failure_message(test: &TestResult) -> String {
     if test.verdict != Verdict::Failed || test.untried {
         return without_codes(&test.message);
@@ -319,7 +319,6 @@ pub fn failure_message(test: &TestResult) -> String {
         Some((_, message)) => without_codes(message),
         None => without_codes(&test.message),
     };
-    let message = without_addresses(&message);
     let name = invariant(test);
     if message.starts_with(&name) {
         message
