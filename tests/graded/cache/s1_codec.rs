@@ -82,7 +82,7 @@ fn a_line_ends_with_a_newline() {
             (b"version\r", None),
         ];
         for (input, wanted) in lines {
-            let text = format!("the first line of \"{}\"", input.escape_ascii());
+            let text = format!("the first line of \"{}\" (line, bytes used)", input.escape_ascii());
             t.check_eq(first_line(input, LONGEST), Ok(wanted), text);
         }
     });

@@ -162,13 +162,13 @@ fn a_batch_keeps_its_sequence_number() {
         let mut queue = queue_of(&[2, 3, 1]);
         let wanted = [(0, Some(stamp(0, 0))), (1, Some(stamp(0, 2))), (2, Some(stamp(0, 5)))];
         let left: Vec<_> = std::iter::from_fn(|| leaves(&mut queue)).collect();
-        t.check_eq(left, wanted.to_vec(), "batches of 2, 3 and 1 records are sent");
+        t.check_eq(left, wanted.to_vec(), "three batches of 2, 3 and 1 records (batch, stamp)");
         for number in [2, 0, 1] {
             let failed = queue.take(number).expect("the batch is in flight");
             queue.retry(failed);
         }
         let again: Vec<_> = std::iter::from_fn(|| leaves(&mut queue)).collect();
-        t.check_eq(again, wanted.to_vec(), "all batches failed and are retried");
+        t.check_eq(again, wanted.to_vec(), "the retries after all three failed (batch, stamp)");
         wrapping::a_producer_goes_round(t);
     });
 }

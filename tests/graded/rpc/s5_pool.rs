@@ -72,7 +72,8 @@ fn each_type_of_frame_is_parsed() {
             for behind in [&b""[..], b"+next\r\n", b"\xff"] {
                 let input = [bytes, behind].concat();
                 let wanted = Ok(Some((frame.clone(), bytes.len())));
-                t.check_eq(kind(parse(&input)), wanted, format!("parse({})", shown(&input)));
+                let text = format!("parse({}) (frame, bytes used)", shown(&input));
+                t.check_eq(kind(parse(&input)), wanted, text);
             }
         }
     });

@@ -32,7 +32,7 @@ fn configured(change: impl Fn(&mut ParticipantConfig)) -> Scenario<Cast> {
 
 #[test]
 fn a_transaction_is_committed() {
-    grade("F-I8 Conservation", |t| {
+    grade("F-I8 Isolation", |t| {
         t.script(&by_hand(&[A]), Promise::default(), |w| {
             let left = does(w, tx(1), 1, &[add(A, -10), on(A, 1, Action::Add(10))]);
             w.expect_eq(left, vec![Some(90), Some(110)], "the balance after each statement");
@@ -47,7 +47,7 @@ fn a_transaction_is_committed() {
 
 #[test]
 fn a_transaction_sees_its_own_changes() {
-    grade("F-I8 Conservation", |t| {
+    grade("F-I8 Isolation", |t| {
         t.script(&by_hand(&[A]), Promise::default(), |w| {
             let read = [on(A, 0, Action::Read)];
             does(w, tx(1), 1, &[add(A, -10)]);

@@ -448,7 +448,8 @@ fn a_renewal_counts_for_its_own_lock(t: &mut Test) {
     a.run_to(340);
     let id = a.last(t, is_for_job, "a renewal of `job`");
     a.reply(id, Reply::Done);
-    t.check_eq(a.lease(&other), before, "only `job` was renewed: the lease on `other`");
+    let text = "only `job` was renewed: the lease on `other` (token, deadline)";
+    t.check_eq(a.lease(&other), before, text);
 
     a.op(Op::Unlock { name: other });
     a.run_to(680);

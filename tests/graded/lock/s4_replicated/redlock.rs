@@ -282,7 +282,7 @@ fn answers_after_the_majority_change_nothing(t: &mut Test) {
         let before = (a.lease(&name()), a.requests(is_release));
         for reply in [grant.clone(), Reply::Refused] {
             let text = format!(
-                "A holds the lock, and {reply:?} arrives late: A's lease and the releases it sent"
+                "A holds the lock, and {reply:?} arrives late: A's state (lease, releases sent)"
             );
             a.receive(server, Msg::Reply(id, reply));
             t.check_eq(&(a.lease(&name()), a.requests(is_release)), &before, text);

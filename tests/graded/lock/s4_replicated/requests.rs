@@ -103,7 +103,8 @@ pub(super) fn a_late_copy_of_a_request_gets_the_same_grant(t: &mut Test) {
         let why = format!("a has renewed its lease, and a duplicate of its Acquire reaches {at}");
         let replies = service.ask(acquire("job", "a", 1_000));
         t.check_eq(replies, vec![Reply::Granted { token }], format!("{why}: the replies"));
-        t.check_eq(service.leader.lease(&name()), before, format!("{why}: the lease"));
+        let text = format!("{why}: the lease (token, expires)");
+        t.check_eq(service.leader.lease(&name()), before, text);
     }
 }
 
@@ -119,7 +120,8 @@ pub(super) fn a_token_proves_only_its_own_grant(t: &mut Test) {
         for request in [renew(proof.clone(), 1_000), release(proof)] {
             let why = format!("the lease has token {token}, and {request:?} arrives");
             t.check_eq(service.ask(request), vec![Reply::Missing], format!("{why}: the replies"));
-            t.check_eq(service.leader.lease(&name()), before, format!("{why}: the lease"));
+            let text = format!("{why}: the lease (token, expires)");
+            t.check_eq(service.leader.lease(&name()), before, text);
         }
     }
     let replies = service.ask(renew(Proof::Token(token), 1_000));
@@ -139,7 +141,8 @@ pub(super) fn a_leader_refuses_each_raw_command(t: &mut Test) {
     ] {
         let why = format!("a holds the lock, and {request:?} arrives");
         t.check_eq(service.ask(request), vec![Reply::Refused], format!("{why}: the replies"));
-        t.check_eq(service.leader.lease(&name()), before, format!("{why}: the lease"));
+        let text = format!("{why}: the lease (token, expires)");
+        t.check_eq(service.leader.lease(&name()), before, text);
     }
 }
 

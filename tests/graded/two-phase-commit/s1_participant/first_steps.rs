@@ -4,7 +4,7 @@ use super::*;
 
 #[test]
 fn a_change_is_private_before_the_commit() {
-    grade("F-I8 Conservation", |t| {
+    grade("F-I8 Isolation", |t| {
         t.script(&by_hand(&[A]).success(has_rows), (), |w| {
             does(w, tx(1), 1, &[add(A, -10)]);
             let own = does(w, tx(1), 2, &[add(A, -10)]);

@@ -305,8 +305,8 @@ pub fn other_messages_are_ignored(t: &mut Test) {
             w.op(CLIENT, Op::Say(A, msg));
         }
         w.run_for(ms(5));
-        let text = "`recovers` is off, so the bank should ignore everything but requests. Messages \
-                    sent, including the reply to the work";
+        let text = "in this stage, the bank should only reply to requests. It got one request and \
+                    two other messages. The number of messages that it sent";
         w.expect_eq(w.count_sent(A, CLIENT, |_| true), 1, text);
         votes(w, A, tx(1), Vote::Yes);
     });

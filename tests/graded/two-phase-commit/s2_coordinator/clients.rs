@@ -127,7 +127,8 @@ pub fn no_copy_passes_for_another_reply(t: &mut Test) {
             let wanted: Vec<_> = wanted.map(|(bank, sum)| (letter(*bank), Some(sum))).collect();
             let when = format!("the reply to job {} arrived twice", job + 1);
             let text = "`Rows` only count if they're from the bank and the step whose turn it is";
-            w.expect_eq(rows, wanted, format!("{when}, and {text}. The rows in `Committed`"));
+            let text = format!("{when}, and {text}. The rows in `Committed` (bank, balance)");
+            w.expect_eq(rows, wanted, text);
             w.expect_eq(
                 count(w, &[A, B, C], is_prepare),
                 3,

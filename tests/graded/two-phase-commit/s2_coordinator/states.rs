@@ -88,8 +88,8 @@ pub fn replies_do_not_extend_the_time(t: &mut Test) {
             w.expect(is_aborted(w, id), text);
 
             w.run_for(patience * 1_010);
-            let text = "`recovers` is off, so a transaction from `Op::Begin` has no time limit. \
-                        Its outcome";
+            let text =
+                "in this stage, a transaction from `Op::Begin` has no time limit. Its outcome";
             let said = outcome(w, open);
             w.expect_eq(said, Outcome::InProgress, text);
         });
@@ -204,8 +204,8 @@ pub fn each_request_is_sent_once(t: &mut Test) {
             w.op(CLIENT, Op::Say(COORDINATOR, Msg::Inquiry(gid)));
             w.run_for(ms(1_000));
             let text = format!(
-                "`recovers` is off, so the coordinator neither resends nor answers inquiries. \
-                 Decisions sent to the client, {when} a restart"
+                "in this stage, the coordinator should only send a decision once, even if someone \
+                 asks for it again. Decisions sent to the client, {when} a restart"
             );
             w.expect_eq(w.count_sent(COORDINATOR, CLIENT, is_decision), 1, text);
             restarts(w, COORDINATOR);

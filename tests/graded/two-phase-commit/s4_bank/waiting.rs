@@ -266,7 +266,7 @@ pub fn abandoned_work_frees_its_locks(t: &mut Test) {
     let goes_on = replies.iter().any(|reply| matches!(reply, (3, Reply::Rows { .. })));
     let text = "a client canceled work that was waiting, so `on_cancel` should abort its \
                 transaction, and the work that was waiting for that one should get its rows";
-    t.check(goes_on, format!("{text}. The replies were {replies:?}"));
+    t.check(goes_on, format!("{text}. The replies (operation, reply) were {replies:?}"));
 }
 
 /// Checks that work from `on_op` waits and continues like any other, and that canceling an
@@ -279,14 +279,15 @@ pub fn an_operation_wakes_the_others(t: &mut Test) {
         let mut replies = served.op(3, tx(2), work(2, &[add(A, -10)]));
         replies.extend(served.cancel(1));
         replies.extend(served.cancel(2));
-        let text = "work waits for a lock, and two operations that are done get canceled. Replies";
+        let text = "work waits for a lock, and two operations that are done get canceled. \
+                    The replies (operation, reply)";
         t.check_eq(replies, vec![], text);
 
         let replies = served.op(4, tx(1), Request::Finish(decision));
         let goes_on = replies.iter().any(|reply| matches!(reply, (3, Reply::Rows { .. })));
         let text =
             format!("`on_op` got the holder's {decision:?}, so the waiting work should go on");
-        t.check(goes_on, format!("{text}. The replies were {replies:?}"));
+        t.check(goes_on, format!("{text}. The replies (operation, reply) were {replies:?}"));
     }
 }
 

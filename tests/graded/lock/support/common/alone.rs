@@ -164,10 +164,12 @@ impl Alone {
             let text =
                 |part| format!("{what}, which must not change anything: {part} at {millis} ms");
             t.check_eq(with.view(), without.view(), text("the view"));
-            t.check_eq(&with.told, &without.told, text("the answers to the application"));
+            let answers = text("the answers to the application") + " (operation, answer)";
+            t.check_eq(&with.told, &without.told, answers);
             let sent = [&mut with, &mut without].map(|node| std::mem::take(&mut node.sent));
             let known = if millis == start { self.sent.len() } else { 0 };
-            t.check_eq(&sent[0][known..], &sent[1][known..], text("the new messages"));
+            let messages = text("the new messages") + " (time, recipient, message)";
+            t.check_eq(&sent[0][known..], &sent[1][known..], messages);
         }
     }
 }

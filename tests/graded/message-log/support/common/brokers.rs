@@ -102,8 +102,8 @@ pub fn lose(w: &mut Script<Cast>, broker: Addr) {
 pub fn agree(w: &mut Script<Cast>, a: Addr, b: Addr) {
     let state = |w: &Script<Cast>, broker| (replica(w, broker).high_watermark, values(w, broker));
     w.run_until(ms(200), |w| state(w, a) == state(w, b));
-    let (a, b) = (state(w, a), state(w, b));
-    w.expect_eq(a, b, "both brokers should have the same log and high watermark");
+    let text = format!("{a} should have the same log as {b} (high watermark, records)");
+    w.expect_eq(state(w, a), state(w, b), text);
 }
 
 /// Keeps delivering the held messages from `from` to `to` for a short while, except those that
