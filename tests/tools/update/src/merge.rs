@@ -48,20 +48,38 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
 
     let merged_parts = parts(&merged);
     let mut restores = Vec::new();
-    for (key @ (function, _), solution) in solutions {
+    for (key @ (function, part), solution) in solutions {
         // If the release renamed or removed the function, the solution has nowhere to go.
         let range = merged_parts
             .get(key)
             .ok_or_else(|| Conflict(format!("fn {}", function.path)))?;
-        restores.push((range.clone(), solution));
+        // Resolving a conflict can move one of the learner's comments in front of the function.
+        let moved_comments = match part {
+            Part::Modifiers => added_comments(&merged[range.clone()], solution),
+            Part::Signature | Part::Body => String::new(),
+        };
+        let indent = line_indent(&merged, range.start);
+        let moved_comments = moved_comments
+            .lines()
+            .map(|line| format!("{}\n{indent}", line.trim()));
+        restores.push((range.clone(), moved_comments.collect::<String>() + solution));
     }
-    let merged = replace_ranges(&merged, restores);
+    let restores = restores
+        .iter()
+        .map(|(range, text)| (range.clone(), &**text));
+    let merged = replace_ranges(&merged, restores.collect());
 
     Ok(if uses_crlf {
         merged.replace('\n', "\r\n")
     } else {
         merged
     })
+}
+
+/// Returns the whitespace at the start of the line that has `offset`.
+fn line_indent(text: &str, offset: usize) -> &str {
+    let line = text[..offset].rsplit('\n').next().unwrap_or_default();
+    &line[..line.len() - line.trim_start().len()]
 }
 
 /// Identifies a function across the versions of a file.
@@ -339,6 +357,22 @@ fn given(limit: u8) -> u8 {
         let yours = edited(BASE, &[attribute, ("now: u64", "\n    now: u64,\n")]);
         let new = edited(BASE, &[("now: u64", "now: u128")]);
         assert_eq!(merge(BASE, &yours, &new), Ok(edited(&new, &[attribute])));
+    }
+
+    #[test]
+    fn comments_survive_a_new_signature_next_to_an_attribute() {
+        let new = edited(BASE, &[("now: u64", "now: u128")]);
+        for edit in [
+            "/// My note.\n#[inline]\npub fn grant(now: u64)",
+            "// My note.\n#[inline]\npub fn grant(now: u64)",
+            "#[inline]\npub fn grant(\n    now: u64, // My note.\n)",
+        ] {
+            let yours = edited(BASE, &[("pub fn grant(now: u64)", edit)]);
+            let merged = merge(BASE, &yours, &new).unwrap();
+            let expected = "// My note.\n#[inline]\npub fn grant(now: u128)";
+            assert!(merged.contains(expected), "{merged}");
+            assert_eq!(merged.matches("My note").count(), 1, "{merged}");
+        }
     }
 
     #[test]
