@@ -324,6 +324,7 @@ fn first_events(trace: &Trace, count: usize) -> Trace {
     let mut facts = trace.facts.clone();
     // Each of these entries belongs to a different event.
     facts.passed_probes.truncate(count);
+    facts.is_cut = true;
     Trace {
         title: format!("{} (only the first {count} of {total} events)", trace.title),
         folded: trace.folded + total - count,

@@ -18,6 +18,9 @@ pub struct Facts {
     pub held_calls: Vec<HeldCall>,
     /// Whether the violation is an exceeded latency budget.
     pub is_about_latency: bool,
+    /// Whether the end of the run is missing, because the file would have been too large.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_cut: bool,
     /// The writes that make a file shorter, in order.
     pub truncations: Vec<Truncation>,
     /// The crashes that are planned shutdowns rather than faults.

@@ -109,7 +109,7 @@ const RULES: &[Rule] = &[
 
 /// Runs the rules and returns their findings, best first, with at most one for each step.
 pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
-    let Some(case) = Case::new(run, focus) else {
+    let Some(case) = Case::new(run, focus).filter(|_| !run.misses_its_failure()) else {
         return Vec::new();
     };
     let mut findings = apply_rules(&case);

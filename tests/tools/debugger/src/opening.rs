@@ -47,7 +47,7 @@ pub struct Opening {
     pub operations: Vec<String>,
     /// The trace's faults, starting with fault 1.
     pub faults: Vec<ListedFault>,
-    /// A tip on how to see the nodes' fields, if a detailed trace has neither fields nor views.
+    /// A note on what the trace is missing, such as the nodes' fields or the end of the run.
     pub advice: Option<&'static str>,
 }
 
@@ -84,7 +84,9 @@ impl Opening {
 
     pub(crate) fn from_findings(run: &Run, focus: &Focus, findings: &[Finding]) -> Opening {
         let describer = Describer::verbose(run, &focus.subject);
-        let operations = focus.operations(run);
+        let mut operations = focus.operations(run);
+        // An operation may have been answered in the part that's missing.
+        operations.retain(|operation| !(run.trace().facts.is_cut && operation.is_open(run)));
         let listed = &operations[operations.len().saturating_sub(MAX_OPERATIONS)..];
 
         // If an operation never finished, the times in the violation are only its deadline.
@@ -191,8 +193,12 @@ fn operation_text(describer: Describer<'_>, operation: &Operation<'_>) -> String
     text
 }
 
-/// Returns a tip if the trace is detailed, but still shows nothing of the nodes' state.
+/// Explains why the trace shows less than the reader expects.
 fn advice(run: &Run) -> Option<&'static str> {
+    if run.misses_its_failure() {
+        return Some("This run is too long to record, so the steps end before the failure.");
+    }
+
     let events = &run.trace().events;
     let is_detailed = events
         .iter()

@@ -34,6 +34,12 @@ impl Run {
             .is_some_and(|violation| violation.is_about_load)
     }
 
+    /// Returns true if the trace ends before the steps that would explain the violation. That
+    /// doesn't apply to too much load, which shows from the start.
+    pub(crate) fn misses_its_failure(&self) -> bool {
+        self.trace().facts.is_cut && !self.is_about_load()
+    }
+
     /// Returns true if the run failed because one node was wrong about another. See [`Claim`].
     pub(crate) fn is_about_wrong_claim(&self) -> bool {
         self.violation()

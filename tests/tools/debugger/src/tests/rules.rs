@@ -67,6 +67,15 @@ fn shows_the_shutdown_of_a_node_that_holds_the_requested_key() {
 }
 
 #[test]
+fn blames_no_step_if_the_trace_ends_before_the_failure() {
+    let text = stale_read("Node { role: Candidate }", |run| {
+        run.facts = json!({"is_cut": true});
+    });
+    assert_omits(&text, "Look at");
+    assert_contains(&stale_read("Node { role: Candidate }", |_| {}), "Look at");
+}
+
+#[test]
 fn omits_steps_for_unrelated_keys() {
     let mut run = Sketch::with_fields("Node { sum: 0 }");
     for key in [5, 6] {
