@@ -177,6 +177,18 @@ fn an_interrupted_command_is_noticed_and_can_be_repeated() {
     let open = "/// **Task 2.1**: the largest, if there is one.\n\
                 pub fn largest(numbers: &[i64]) -> Option<i64> {\n    todo!(\"task 2.1\")\n}\n";
     copy.write(LIB, &format!("{}{open}", &lent[..last_task]));
+    copy.edit(
+        LIB,
+        "largest(numbers: &[i64])",
+        "largest(numbers: &Vec<i64>)",
+    );
+    copy.lab("list")
+        .has("task 2.1 of toy doesn't fit its changed signature");
+    copy.edit(
+        LIB,
+        "largest(numbers: &Vec<i64>)",
+        "largest(numbers: &[i64])",
+    );
     copy.lab("list").has("only some of our tasks are filled in");
     copy.lab("short").ends_with(0);
     assert_eq!(copy.read(LIB), lent);

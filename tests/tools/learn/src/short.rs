@@ -145,16 +145,26 @@ pub fn note_open_tasks(view: &Workbook) {
             return notes::say("the course has new steps: run `cargo lab short` to open them");
         }
         let yours = learner_sources::texts(&view.lab_folder(&lab.name));
-        if lending::untouched(&yours)
-            .iter()
-            .any(|task| !own_tasks.contains(task))
-        {
-            return notes::say(&format!(
+        let untouched = lending::untouched(&yours);
+        let Some(task) = untouched.iter().find(|task| !own_tasks.contains(task)) else {
+            continue;
+        };
+        let lent = with_sources(view, lab, |yours, ours| {
+            lending::lend(yours, ours, &own_tasks)
+        });
+        return notes::say(&if lent.is_ok_and(|files| files.is_empty()) {
+            format!(
+                "our code for task {task} of {0} doesn't fit its changed signature: change that \
+                 back (see `git diff labs/{0}`), and run `cargo lab short`",
+                lab.name
+            )
+        } else {
+            format!(
                 "only some of our tasks are filled in: run `cargo lab short` to fill in the rest, \
                  or {} to remove our code",
                 short::LEAVE
-            ));
-        }
+            )
+        });
     }
 }
 
