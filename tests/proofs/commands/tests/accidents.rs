@@ -45,10 +45,25 @@ fn an_endless_loop_stops_the_tests_but_not_the_grading() {
         .has("toy 2   3 tests: 3 not tried");
     // A skipped test says nothing about the code.
     assert!(!copy.read(".lab/progress.json").contains("\"red\""));
+    let results: serde_json::Value = serde_json::from_str(&copy.read(".lab/results.json")).unwrap();
+    let later_stage = &results["labs"][0]["stages"][1];
+    assert_eq!(later_stage["tests"][0]["verdict"], "passed", "{results}");
 
     let graded = copy.lab("grade toy");
     graded.has("toy 2   3 tests: 3 passed");
     assert!(!graded.out.contains("not tried"), "{}", graded.out);
+}
+
+#[test]
+fn an_endless_loop_stops_the_learners_unit_tests() {
+    let copy = with_endless_loop("accidents_unit_loop");
+    append(&copy, "#[test] fn first_sum() { add(1, 2); }");
+    append(&copy, "#[test] fn second_sum() { add(2, 1); }");
+    let said = copy.lab("test toy --mine");
+    said.ends_with(1)
+        .has("TIMEOUT     first_sum")
+        .has("we skip any remaining tests");
+    assert!(!said.out.contains("second_sum"), "{}", said.out);
 }
 
 #[cfg(unix)]

@@ -16,6 +16,8 @@ use lab_core::workbook::{Workbook, durable};
 use lab_debugger::{Trace, name_of};
 use std::sync::atomic::AtomicBool;
 
+pub const STOPPED_AFTER_TIMEOUT: &str = "  After a timeout, we skip any remaining tests.\n";
+
 /// How many keys share one `.with(…)` line of a generated test.
 const KEYS_PER_LINE: usize = 6;
 
@@ -60,6 +62,10 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
             passed &= matches!(result.verdict, Verdict::Passed | Verdict::Todo);
             test_run::shorten_replay(&mut result);
             style::put(&screen::single_test(&result));
+            if result.verdict == Verdict::Timeout {
+                print_wrapped(STOPPED_AFTER_TIMEOUT);
+                break;
+            }
         }
     }
     Ok(passed)

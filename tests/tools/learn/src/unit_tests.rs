@@ -1,6 +1,7 @@
 //! Runs the unit tests that a learner has written in a lab's `src`, as part of
 //! `cargo lab test --mine`. They don't earn points.
 
+use crate::own_tests;
 use lab_base::error::Error;
 use lab_base::style;
 use lab_core::build::cargo::{self, UNIT_TESTS};
@@ -38,6 +39,9 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     for result in testing::run_unit_tests(&package, lab, program)? {
         passed &= matches!(result.verdict, Verdict::Passed | Verdict::Todo);
         style::put(&screen::single_test(&result));
+        if result.verdict == Verdict::Timeout {
+            print_wrapped(own_tests::STOPPED_AFTER_TIMEOUT);
+        }
     }
     style::put("\n");
     Ok(passed)

@@ -284,7 +284,7 @@ fn run(program: Result<(Package, Built), String>, code: Code) -> Result<Outcome,
         return Ok(Outcome::NotBuilt(built.first_error()));
     };
 
-    let names = testing::test_names(program, &package.dir, &NO_CANCEL)?;
+    let names = testing::unignored_test_names(program, &package.dir, &NO_CANCEL)?;
     let mut flaky = None;
     for test in &names {
         let run_one = || run_one(&package, program, test, code);

@@ -8,6 +8,9 @@ use crate::workbook::verdict::Verdict;
 /// What Rust prints last if a `Drop` panics while an earlier panic is unwinding.
 pub(super) const ABORT_AFTER_PANIC: &str = "thread caused non-unwinding panic. aborting.";
 
+/// How the message ends if a thread panics because it joined one that had panicked.
+const PASSED_ON: [&str; 2] = ["Any { .. }", "a scoped thread panicked"];
+
 /// A panic as Rust prints it:
 ///
 /// ```text
@@ -15,7 +18,6 @@ pub(super) const ABORT_AFTER_PANIC: &str = "thread caused non-unwinding panic. a
 /// assertion `left == right` failed
 /// ```
 pub(super) struct Panic<'o> {
-    thread: &'o str,
     pub(super) location: &'o str,
     /// Only the first line.
     pub(super) message: &'o str,
@@ -25,22 +27,19 @@ pub(super) struct Panic<'o> {
 pub(super) fn fatal_panic(output: &str) -> Option<Panic<'_>> {
     let lines = output.lines().zip(output.lines().skip(1));
     let mut panics = lines.filter_map(|(line, message)| {
-        let (thread, location) = line.split_once(" panicked at ")?;
+        let (_, location) = line.split_once(" panicked at ")?;
         Some(Panic {
-            thread,
             location: location.trim_end_matches(':'),
             message,
         })
     });
-    let first = panics.next()?;
     if output.contains(ABORT_AFTER_PANIC) {
-        return Some(first);
+        return panics.next();
     }
 
-    // If a thread panics again, it has caught its earlier panic. Another thread's later panic is
-    // usually only the `unwrap` after a `join`.
-    let last = panics.filter(|later| later.thread == first.thread).last();
-    Some(last.unwrap_or(first))
+    // The test survived its earlier panics, unless the last one only passes on another thread's.
+    let passes_on = |panic: &Panic<'_>| PASSED_ON.iter().any(|text| panic.message.ends_with(text));
+    panics.reduce(|earlier, later| if passes_on(&later) { earlier } else { later })
 }
 
 /// Returns the verdict and the reason for a test that the harness reported as failed.
@@ -60,4 +59,26 @@ fn should_panic_note(output: &str) -> Option<&str> {
     let (_, rest) = output.rsplit_once(" stdout ----\nnote: ")?;
     let (note, _) = rest.rsplit_once("\nfailures:\n")?;
     Some(note.trim_end())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::fatal_panic;
+
+    #[test]
+    fn a_workers_panic_only_counts_if_the_test_passes_it_on() {
+        let worker = "thread '<unnamed>' (8) panicked at src/lib.rs:1:1:\nexpected\n";
+        let test = "thread 't' (7) panicked at src/lib.rs:2:1:\n";
+        for (message, location) in [
+            ("assertion `left == right` failed", "src/lib.rs:2:1"),
+            (
+                "called `Result::unwrap()` on an `Err` value: Any { .. }",
+                "src/lib.rs:1:1",
+            ),
+            ("a scoped thread panicked", "src/lib.rs:1:1"),
+        ] {
+            let output = format!("{worker}{test}{message}\n");
+            assert_eq!(fatal_panic(&output).unwrap().location, location);
+        }
+    }
 }

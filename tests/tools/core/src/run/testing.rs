@@ -133,6 +133,7 @@ pub fn run_own(
 }
 
 /// Runs the unit tests in `program`, the library's test executable, except those with `#[ignore]`.
+/// Stops after a timeout, because the other tests would probably hit the same endless loop.
 pub fn run_unit_tests(
     package: &Package,
     lab: &Lab,
@@ -151,7 +152,11 @@ pub fn run_unit_tests(
         let mut result = runner.run_ungraded(program, &Test::own(&name))?;
         // `cargo lab replay` can't find a library's unit tests.
         result.replay = None;
+        let has_timed_out = result.verdict == Verdict::Timeout;
         results.push(result);
+        if has_timed_out {
+            break;
+        }
     }
     Ok(results)
 }

@@ -256,6 +256,9 @@ fn refresh(workbook: &Workbook, stored: &mut LabResult, lab: &Lab, progress: &Pr
 /// Replaces the results of the tests that ran, and keeps the others.
 fn merge_stage(stored: &mut StageResult, fresh: &StageResult) {
     stored.title.clone_from(&fresh.title);
+    if !stored.tests.is_empty() && fresh.tests.iter().all(TestResult::was_skipped) {
+        return;
+    }
     stored.stars.clone_from(&fresh.stars);
     for test in &fresh.tests {
         let is_same_test = |other: &&mut TestResult| other.name == test.name;

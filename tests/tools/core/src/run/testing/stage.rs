@@ -106,8 +106,13 @@ impl StageRunner<'_> {
         let runner = StageRunner { settings, ..*self };
 
         let mut built = Cow::Borrowed(built);
-        let mut results = Vec::new();
+        let mut results: Vec<TestResult> = Vec::new();
         for job in jobs {
+            let has_timed_out = results.iter().any(|test| test.verdict == Verdict::Timeout);
+            if has_timed_out && settings.stops_after_timeout {
+                results.push(skip_test(job.test, job.max));
+                continue;
+            }
             let Some(Extra { target, note }) = &job.test.extra else {
                 continue;
             };
