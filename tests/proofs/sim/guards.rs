@@ -44,10 +44,7 @@ fn a_send_loop_is_called_one() {
     );
     says(
         Odd::ManyEffects,
-        &[
-            "no send loop",
-            "one handler of left asks for 20001 effects",
-        ],
+        &["no send loop", "one handler of left asks for 20001 effects"],
     );
 }
 

@@ -220,10 +220,7 @@ fn an_answer_that_its_retry_has_overtaken_is_blamed_on_its_own_node() {
         run.resume(SERVER);
         run.run_for(ms(20));
     });
-    assert!(
-        report.contains("server answers 0 with 999"),
-        "{report}"
-    );
+    assert!(report.contains("server answers 0 with 999"), "{report}");
 }
 
 #[test]

@@ -160,6 +160,12 @@ fn experiment(
             test.name == result.name && matches!(test.kind, Kind::Unit | Kind::Scripted)
         })
     };
+    // If the mistake is in code that we can't replace, our version of any other task may shift the
+    // random runs enough to miss it.
+    if program.keeps_learners_code() && !failed.iter().any(|test| is_fixed(test)) {
+        return Ok(None);
+    }
+
     let mut failed = failed.to_vec();
     failed.sort_by_key(|test| (test.verdict == Verdict::Timeout, !is_fixed(test)));
     let passed: Vec<&TestResult> = tested
@@ -177,6 +183,7 @@ fn experiment(
         candidates: &program.candidates(),
         failed: &failed,
         passed: &passed,
+        has_unfinished: program.fills_in(tested.stage),
         // With the shorter limit, a second function might only be slow.
         max_faulty: if has_loop { 1 } else { MAX_FAULTY },
     };
@@ -212,7 +219,7 @@ fn describe(code: &OwnCode, functions: &[&Function], failures: usize, has_todos:
             "our version of it",
         ),
         // One mistake in the helper is much more likely than one in each task.
-        (_, [helper]) => {
+        (_, [helper]) if functions.iter().all(|task| task.certainly_calls(helper)) => {
             let tasks: Vec<&str> = functions
                 .iter()
                 .map(|function| &*function.tasks[0])

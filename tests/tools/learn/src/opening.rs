@@ -166,7 +166,7 @@ impl Replayer<'_> {
 
 /// Runs `work` on another thread, and returns `None` as soon as `cancel` is set. The debugger can't
 /// be interrupted, so the thread then finishes in the background.
-fn run_until_canceled<T: Send + 'static>(
+pub(crate) fn run_until_canceled<T: Send + 'static>(
     cancel: &AtomicBool,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Option<T> {

@@ -11,7 +11,7 @@ use lab_core::build::crates;
 use lab_core::report::learner_tests;
 use lab_core::report::readable::print_wrapped;
 use lab_core::run::regressions;
-use lab_core::run::testing::Settings;
+use lab_core::run::testing::{self, Settings, Side};
 use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
@@ -41,6 +41,8 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
         }
     };
     let never_cancel = AtomicBool::new(false);
+    let package = testing::package(workbook, selection.lab, Side::Learner);
+    let tested_code = package.code_hash();
     let (results, built) = ticker::every_second(tick, || {
         let print_results = true;
         test_run::run(
@@ -58,7 +60,10 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
         &selection.stages,
         &built,
     ));
-    print_diagnosis(workbook, &selection, &settings, &results, &built)?;
+    // If the learner has saved in the meantime, the results are about other code.
+    if package.code_hash() == tested_code {
+        print_diagnosis(workbook, &selection, &settings, &results, &built)?;
+    }
     let is_partial = settings.is_partial() || selection.test.is_some();
     let paths_pass = is_partial || explore::test_saved_paths(workbook, selection.lab)?;
     if let Some(line) = starting_advice(workbook, &selection, &results) {

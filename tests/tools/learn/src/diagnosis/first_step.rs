@@ -47,13 +47,17 @@ pub fn find(
 
     // The comparison has to know which function is at fault.
     stored.mark(&mut theirs);
-    let Some(step) = Run::new(theirs.clone()).first_wrong_step(&Run::new(ours)) else {
+    let run = theirs.clone();
+    let compare = move || Run::new(run).first_wrong_step(&Run::new(ours));
+    let Some(step) = opening::run_until_canceled(replayer.cancel, compare).flatten() else {
         return Ok(None);
     };
     stored.set_first_wrong_step(&theirs.trace, step);
     stored.mark(&mut theirs);
 
     let mut result = tested.result.clone();
-    opening::explain(&mut result, &Run::new(theirs));
-    Ok(Some(result))
+    Ok(opening::run_until_canceled(replayer.cancel, move || {
+        opening::explain(&mut result, &Run::new(theirs));
+        result
+    }))
 }

@@ -26,6 +26,8 @@ pub struct Function {
     pub is_unfinished: bool,
     /// The words in its code, after `fn` and its name.
     mentions: BTreeSet<String>,
+    /// Its calls, as `name` or `Type::name`. A call through `Self` has no type.
+    callees: BTreeSet<String>,
     /// The `name` of each `.name` in its code that isn't a call.
     fields: BTreeSet<String>,
 }
@@ -59,9 +61,17 @@ impl Function {
         self.mentions.contains(other.name())
     }
 
+    /// Like [`Function::calls`], but isn't fooled by a variable or by another type's function.
+    pub fn certainly_calls(&self, other: &Function) -> bool {
+        self.callees.contains(other.name()) || self.callees.contains(&other.path)
+    }
+
     /// Returns true if it reads or sets `field`. Outside of a task, giving the field its first
     /// value doesn't count, because that code stays the same in every experiment.
     fn uses(&self, field: &Field) -> bool {
+        if field.name.starts_with(char::is_uppercase) {
+            return self.mentions.contains(&field.name);
+        }
         let has_literal = !self.tasks.is_empty()
             && self.mentions.contains(&field.name)
             && (self.mentions.contains(&field.owner) || self.mentions.contains("Self"));
@@ -69,10 +79,11 @@ impl Function {
     }
 }
 
-/// A named field of a struct, or of one of an enum's variants.
+/// A named field of a struct or of a variant. An enum's variant counts as a field too, because it
+/// also lets one function pass something to another.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Field {
-    /// The struct or the variant.
+    /// The struct, variant or enum that has it.
     owner: String,
     name: String,
 }
@@ -110,6 +121,7 @@ impl OwnCode {
                     tasks: tasks.map(String::from).collect(),
                     is_unfinished: words.windows(2).any(|pair| pair == ["todo", "!"]),
                     mentions: words.iter().skip(2).map(|word| word.to_string()).collect(),
+                    callees: callees(&words),
                     fields: accessed_fields(&words),
                 });
             }
@@ -171,6 +183,16 @@ fn contains(functions: &[&Function], wanted: &Function) -> bool {
     functions.iter().any(|other| std::ptr::eq(*other, wanted))
 }
 
+fn callees(words: &[&str]) -> BTreeSet<String> {
+    let is_type = |word: &str| word != "Self" && word.starts_with(char::is_uppercase);
+    let calls = words.windows(5).filter_map(|window| match *window {
+        [owner, ":", ":", name, "("] if is_type(owner) => Some(format!("{owner}::{name}")),
+        [_, _, _, name, "("] => Some(name.to_string()),
+        _ => None,
+    });
+    calls.collect()
+}
+
 fn accessed_fields(words: &[&str]) -> BTreeSet<String> {
     let accesses = words.windows(3).filter_map(|window| match window {
         [".", name, next] if *next != "(" => Some(name.to_string()),
@@ -189,18 +211,19 @@ fn added_to(original: &str, text: &str) -> Vec<Field> {
     declared_fields(text).into_iter().filter(is_added).collect()
 }
 
-/// Returns each `name: Type` outside of the functions in `text`.
+/// Returns each `name: Type` outside of the functions in `text`, and each enum's variants.
 fn declared_fields(text: &str) -> BTreeSet<Field> {
     let mut outside = text.to_string();
     for function in functions(text).iter().rev() {
         outside.replace_range(function.start..function.end, " ");
     }
 
-    let mut fields = BTreeSet::new();
+    let words = words(&outside);
+    let mut fields = declared_variants(&words);
     let mut owner = "";
     // Between `struct Name` and its brace, the words are generics and bounds.
     let mut is_in_header = false;
-    for window in words(&outside).windows(3) {
+    for window in words.windows(3) {
         match *window {
             [_, "struct", name] => (owner, is_in_header) = (name, true),
             [_, _, ";"] => is_in_header = false,
@@ -216,6 +239,28 @@ fn declared_fields(text: &str) -> BTreeSet<Field> {
         }
     }
     fields
+}
+
+fn declared_variants(words: &[&str]) -> BTreeSet<Field> {
+    let mut variants = BTreeSet::new();
+    for item in words.split(|word| *word == "enum").skip(1) {
+        let mut depth = 0;
+        for word in item.iter().skip_while(|word| **word != "{") {
+            match *word {
+                "{" | "(" | "[" => depth += 1,
+                "}" if depth == 1 => break,
+                "}" | ")" | "]" => depth -= 1,
+                name if depth == 1 && name.starts_with(char::is_uppercase) => {
+                    variants.insert(Field {
+                        owner: item[0].into(),
+                        name: name.into(),
+                    });
+                }
+                _ => {}
+            }
+        }
+    }
+    variants
 }
 
 #[cfg(test)]
@@ -281,6 +326,32 @@ mod tests {
             panic!("the code has four functions");
         };
         assert!(!push.calls(namesake) && pop.calls(namesake));
+    }
+
+    #[test]
+    fn a_variable_or_another_types_function_is_not_certainly_a_call() {
+        let bodies = ["Log::new()", "Vec::new()", "let new = 1;"];
+        let code = own_code(bodies, "impl Log { fn new() {} }");
+        let calls_new = |code: &OwnCode, task: &Function| task.certainly_calls(&code.functions[3]);
+        assert_eq!(which(&code, calls_new), [true, false, false]);
+    }
+
+    #[test]
+    fn tasks_share_an_added_variant() {
+        let skeleton_text = format!("enum Timer {{ Tick(Id) }}\n{SKELETON}");
+        let text = skeleton_text
+            .replace("Tick(Id)", "Tick(Id), #[doc(hidden)] Retry(Key)")
+            .replacen("todo!()", "set(Timer::Retry(key))", 1)
+            .replacen("todo!()", "if let Retry(_) = timer {}", 1)
+            .replacen("todo!()", "set(Timer::Tick(Key::id()))", 1);
+        let file = |text: &str| Sources::from([("src/log.rs".into(), text.into())]);
+        let mut skeleton = Skeleton::default();
+        skeleton.sources = file(&skeleton_text);
+        let code = OwnCode::new(&file(&text), &skeleton);
+        assert_eq!(
+            which(&code, OwnCode::shares_added_field),
+            [true, true, false]
+        );
     }
 
     #[test]

@@ -19,6 +19,8 @@ pub struct Search<'a, T> {
     pub failed: &'a [T],
     /// Some quick tests that passed.
     pub passed: &'a [T],
+    /// Whether every mix has our version of a task that the learner may have started.
+    pub has_unfinished: bool,
     /// We give up once there are more faulty functions than this.
     pub max_faulty: usize,
 }
@@ -63,7 +65,7 @@ impl<T: Copy> Search<'_, T> {
 
         // Two functions may only work with each other, for example if one reads a file in a format
         // that the other writes. Separating them then breaks tests that used to pass.
-        if faulty.len() > 1 {
+        if faulty.len() > 1 || self.has_unfinished {
             for &function in &faulty {
                 if !failing(&with(&others, function), self.passed)?.is_empty() {
                     return Ok(None);
@@ -116,6 +118,7 @@ mod tests {
             candidates: &candidates,
             failed: tests,
             passed: &['p'],
+            has_unfinished: true,
             max_faulty: 3,
         };
         search.run(failing).unwrap()
@@ -124,7 +127,8 @@ mod tests {
     #[test]
     fn any_one_or_two_mistakes_are_found() {
         for a in 0..10 {
-            assert_eq!(search(&['x'], |mix, _| mix.contains(&a)), Some(vec![a]));
+            let alone = search(&['x'], |mix, test| test == 'x' && mix.contains(&a));
+            assert_eq!(alone, Some(vec![a]));
             for b in a + 1..10 {
                 let same_test = search(&['x'], |mix, test| {
                     test == 'x' && (mix.contains(&a) || mix.contains(&b))
@@ -148,7 +152,9 @@ mod tests {
     #[test]
     fn a_function_that_leaves_work_to_another_is_not_blamed() {
         // The learner's 1 relies on their 8 to do something that our 1 does itself.
-        let fails = |mix: &Mix, _| mix.contains(&5) || (mix.contains(&1) && !mix.contains(&8));
+        let fails = |mix: &Mix, test| {
+            (test == 'x' && mix.contains(&5)) || (mix.contains(&1) && !mix.contains(&8))
+        };
         assert_eq!(search(&['x'], fails), Some(vec![5]));
     }
 
@@ -159,6 +165,12 @@ mod tests {
             mix.contains(&3) != mix.contains(&4) || (test == 'x' && mix.contains(&4))
         };
         assert_eq!(search(&['x'], fails), None);
+    }
+
+    #[test]
+    fn a_function_that_only_works_with_an_unfinished_one_is_not_blamed() {
+        // The unfinished one is ours in every mix, so 3 also fails a test that used to pass.
+        assert_eq!(search(&['x'], |mix, _| mix.contains(&3)), None);
     }
 
     #[test]

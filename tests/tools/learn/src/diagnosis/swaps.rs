@@ -26,6 +26,7 @@ use lab_core::workbook::manifest::Stage;
 use lab_core::workbook::tables::set;
 use lab_core::workbook::verdict::{TestResult, Verdict};
 use lab_source::markers;
+use lab_source::route::Route;
 use lab_source::rust_text::{next_body, parameter_patterns, tokens, words};
 use lab_source::skeleton::Sources;
 use std::collections::BTreeSet;
@@ -92,6 +93,17 @@ impl<'c> Program<'c> {
         {
             return Ok(None);
         }
+        // Once such a task of this stage is finished, it's where a mistake most likely is.
+        let mut stuck: Vec<&Function> = code
+            .functions
+            .iter()
+            .filter(|function| function.tasks.iter().any(|task| !lab.lent.contains(task)))
+            .filter(|task| !task.is_unfinished && !ours.contains_key(&task.file))
+            .collect();
+        let mut stuck_tasks = stuck.iter().flat_map(|function| &function.tasks);
+        if stuck_tasks.any(|task| stage.tasks.contains(task)) {
+            return Ok(None);
+        }
 
         let mut swaps = find_swaps(code, &files.sources, &ours);
         // An experiment can't tell such tasks apart. If one of them forgets to set the field, the
@@ -99,7 +111,7 @@ impl<'c> Program<'c> {
         let sharing = swaps.extract_if(.., |swap| {
             !swap.function.is_unfinished && code.shares_added_field(swap.function)
         });
-        let mut stuck: Vec<&Function> = sharing.map(|swap| swap.function).collect();
+        stuck.extend(sharing.map(|swap| swap.function));
         let targets = targets(stage, failed);
 
         while !swaps.is_empty() {
@@ -146,6 +158,11 @@ impl<'c> Program<'c> {
                 |task: &&Function| swap.function.calls(task) && !ours.contains(&task.name());
             self.stuck.iter().any(is_avoided)
         })
+    }
+
+    /// Returns true if some of the learner's finished code is the same in every mix.
+    pub fn keeps_learners_code(&self) -> bool {
+        !self.stuck.is_empty() || self.original.lab.route == Route::Whole
     }
 
     /// Returns true if our code stands in for an unfinished task of `stage`.
