@@ -38,7 +38,7 @@ const MISTAKES = [
   ['maps', 'hash-ring/src/rendezvous.rs', '(member, key)', '(member, key % members.len() as u64)', /Rendezvous: .*their server stays/],
   ['maps', 'hash-ring/src/maglev.rs', 'members.sort();', '', /Maglev: listing the same servers in a different order/],
   ['bounds', 'hash-ring/src/bounded.rs', 'wanted.div_ceil(', 'wanted / (', /the cap is 15, but it should be 16/],
-  ['bounds', 'hash-ring/src/bounded.rs', 'self.load(member) < cap', 'self.load(member) <= cap', /into a bin that’s already full/],
+  ['bounds', 'hash-ring/src/bounded.rs', 'self.load(member) < cap', 'self.load(member) <= cap', /on a server that’s already full/],
   ['bounds', 'hash-ring/src/bounded.rs', 'once(key)', 'once(hash_attempt(key, 0))', /their owner has room/],
   ['scan', SIEVE, HAND, '', /SIEVE: it evicted 6 of the popular items/],
   ['scan', 'cache/src/eviction/s3_fifo.rs', '(true, 0..=1)', '(true, 0)', /S3-FIFO: it evicted 6/],

@@ -42,7 +42,7 @@ const ways = (from, keys) =>
 
 /** @type {import('./figure.js').Design} */
 export default {
-  title: 'One bin leaves. How many other keys move?',
+  title: 'One server leaves. How many other keys move?',
   controls: [
     {
       kind: 'slider',
@@ -69,7 +69,7 @@ export default {
     const counts = results.map(
       ({ id, data }) => `${needless(data.keys, LEAVING).length} with the ${id === 'Walk' ? 'walk' : 'jumps'}`,
     );
-    return html`The missing bin’s keys fill up other bins, which then have to pass on their own keys.
+    return html`The missing server’s keys fill up other servers, which then have to pass on their own keys.
       Needless moves among ${results[0].data.keys.length} keys: <b>${counts.join(', ')}</b>.`;
   },
   rules(/** @type {Result<Data>} */ { data: { keys, cap, owners }, ours }, { permille }) {
@@ -81,12 +81,12 @@ export default {
     return [
       [cap !== right && ['cap'], `the cap is ${cap}, but it should be ${right}.`],
       haveServers(keys),
-      [above, 'your code puts # of the keys into a bin that’s already full.'],
+      [above, 'your code puts # of the keys on a server that’s already full.'],
       [strayed, 'your code passes on # of the keys even though their owner has room.'],
       areOurs(keys, ours?.keys),
     ];
   },
   isFixed: true,
   hardCases: [{ permille: 0 }, { permille: 100 }, { permille: 500 }],
-  tries: 'tasks 3.1 to 3.3, with all bins allowed',
+  tries: 'tasks 3.1 to 3.3, with all servers allowed',
 };
