@@ -228,12 +228,15 @@ fn resolve([yours, base, new]: &[String; 3]) -> Result<String, Conflict> {
 /// line of its own.
 fn code(text: &str) -> Vec<&str> {
     let mut code = Vec::new();
+    let mut previous_end = 0;
     for token in tokens(text) {
-        let (word, after) = text[token.start..].split_at(token.len());
-        let is_last_on_line = after.starts_with('\n');
-        if !(word == "," && is_last_on_line && after.trim_start().starts_with(')')) {
-            code.push(word);
+        let starts_line = text[previous_end..token.start].contains('\n');
+        previous_end = token.end;
+        let word = &text[token];
+        if word == ")" && starts_line {
+            code.pop_if(|previous| *previous == ",");
         }
+        code.push(word);
     }
     code
 }

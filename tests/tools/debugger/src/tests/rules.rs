@@ -71,8 +71,7 @@ fn blames_no_step_if_the_trace_ends_before_the_failure() {
     let text = stale_read("Node { role: Candidate }", |run| {
         run.facts = json!({"is_cut": true});
     });
-    assert_omits(&text, "Look at");
-    assert_contains(&stale_read("Node { role: Candidate }", |_| {}), "Look at");
+    assert_eq!(text.trim(), "");
 }
 
 #[test]
