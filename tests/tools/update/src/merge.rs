@@ -58,7 +58,7 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
             Part::Modifiers => added_comments(&merged[range.clone()], solution),
             Part::Signature | Part::Body => String::new(),
         };
-        let indent = line_indent(&merged, range.start);
+        let indent = line_indent(&merged, range.end);
         let moved_comments = moved_comments
             .lines()
             .map(|line| format!("{}\n{indent}", line.trim()));
