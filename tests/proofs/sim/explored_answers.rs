@@ -125,7 +125,7 @@ fn an_exploration_in_which_no_node_retires_is_not_refused() {
 }
 
 #[test]
-#[should_panic(expected = "can't honor `retiring`: the response to Waits retires back (n1)")]
+#[should_panic(expected = "can't honor `retiring`: the response to Waits retires back.")]
 fn an_answer_that_retires_a_node_is_refused() {
     grade("T-I1", |t| {
         t.explore(&retiring_the_back(), (), &asking(Op::Waits));
