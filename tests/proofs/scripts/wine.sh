@@ -43,7 +43,6 @@ source tests/proofs/scripts/wine/learner.sh
 # The builds belong to the clones in the cache.
 unset CARGO_TARGET_DIR CARGO_BUILD_BUILD_DIR
 prepare_machine "$machine"
-[ "$1" = test ] || install_rust
 case $1 in
   test) cargo_test ;;
   window) try_window ;;

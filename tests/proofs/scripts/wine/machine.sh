@@ -26,35 +26,26 @@ open_console() {
   terminal new-session -d -x 100 -y 40 bash -c 'stty susp undef && exec bash "$@"' console "$helpers/run.sh" "$@"
 }
 
-# Prepares the machine NAME with what wine lacks. One script at a time uses a machine.
+# Prepares the machine NAME: the toolchain, the crates, and what wine lacks. One script at a time uses a machine.
 prepare_machine() {
   export WINEPREFIX=$cache/$1/prefix
-  local drive=$WINEPREFIX/drive_c
+  local drive=$WINEPREFIX/drive_c toolchain
   local system=$drive/windows/system32
+  toolchain=${WINDOWS_RUST:-$(rustc --version | cut -d ' ' -f 2)}-$target
+  echo "wine: the Windows toolchain is $toolchain"
   mkdir -p "$WINEPREFIX"
   exec 9>"$cache/$1/lock"
   flock 9
   trap stop_machine EXIT
-
-  # Wine's services start now and stay. Otherwise each command would start them, and they would hold its output open.
-  wineserver --persistent
-  windows winecfg -v win10 </dev/null >"$cache/$1/boot.log" 2>&1
-
-  x86_64-w64-mingw32-gcc -shared "$helpers/random.c" -o "$system/bcryptprimitives.dll"
-  x86_64-w64-mingw32-gcc "$helpers/dlltool.c" -o "$system/dlltool.exe"
-  x86_64-w64-mingw32-gcc "$helpers/taskkill.c" -o "$system/taskkill.exe"
-}
-
-# Gives the machine a Windows toolchain and our crates. Cross-compiled tests need neither.
-install_rust() {
-  local drive=$WINEPREFIX/drive_c toolchain
-  toolchain=${WINDOWS_RUST:-$(rustc --version | cut -d ' ' -f 2)}-$target
-  echo "wine: the Windows toolchain is $toolchain"
   if [ ! -d "$cache/rustup/toolchains/$toolchain" ] &&
     ! RUSTUP_HOME=$cache/rustup flock "$cache" rustup toolchain install --no-self-update --profile minimal --force-non-host "$toolchain"; then
     echo "wine: NOT RUN, because rustup can't install $toolchain"
     exit 77
   fi
+
+  # Wine's services start now and stay. Otherwise each command would start them, and they would hold its output open.
+  wineserver --persistent
+  windows winecfg -v win10 </dev/null >"$cache/$1/boot.log" 2>&1
   ln -sfn "$cache/rustup/toolchains/$toolchain" "$drive/rust"
 
   # Cargo under wine needs no network, because it gets the crates that this machine's cargo has downloaded.
@@ -67,6 +58,10 @@ source.downloaded.directory = 'C:\crates'
 TOML
     cp Cargo.lock "$drive/cargo/"
   fi
+
+  x86_64-w64-mingw32-gcc -shared "$helpers/random.c" -o "$system/bcryptprimitives.dll"
+  x86_64-w64-mingw32-gcc "$helpers/dlltool.c" -o "$system/dlltool.exe"
+  x86_64-w64-mingw32-gcc "$helpers/taskkill.c" -o "$system/taskkill.exe"
 }
 
 # Makes FOLDER a clone with Git for Windows' settings. Only `target` stays from an earlier run.
