@@ -109,6 +109,15 @@ mod tests {
     /// Searches ten functions. `fails` says whether one of the failed `tests`, or the passed test
     /// `p`, fails on a mix.
     fn search(tests: &[char], fails: impl Fn(&Mix, char) -> bool) -> Option<Vec<usize>> {
+        let has_unfinished = false;
+        search_with(has_unfinished, tests, fails)
+    }
+
+    fn search_with(
+        has_unfinished: bool,
+        tests: &[char],
+        fails: impl Fn(&Mix, char) -> bool,
+    ) -> Option<Vec<usize>> {
         let candidates: Vec<usize> = (0..10).collect();
         let failing = |mix: &Mix, tests: &[char]| {
             let failing = tests.iter().filter(|&&test| fails(mix, test));
@@ -118,7 +127,7 @@ mod tests {
             candidates: &candidates,
             failed: tests,
             passed: &['p'],
-            has_unfinished: true,
+            has_unfinished,
             max_faulty: 3,
         };
         search.run(failing).unwrap()
@@ -127,8 +136,7 @@ mod tests {
     #[test]
     fn any_one_or_two_mistakes_are_found() {
         for a in 0..10 {
-            let alone = search(&['x'], |mix, test| test == 'x' && mix.contains(&a));
-            assert_eq!(alone, Some(vec![a]));
+            assert_eq!(search(&['x'], |mix, _| mix.contains(&a)), Some(vec![a]));
             for b in a + 1..10 {
                 let same_test = search(&['x'], |mix, test| {
                     test == 'x' && (mix.contains(&a) || mix.contains(&b))
@@ -152,9 +160,7 @@ mod tests {
     #[test]
     fn a_function_that_leaves_work_to_another_is_not_blamed() {
         // The learner's 1 relies on their 8 to do something that our 1 does itself.
-        let fails = |mix: &Mix, test| {
-            (test == 'x' && mix.contains(&5)) || (mix.contains(&1) && !mix.contains(&8))
-        };
+        let fails = |mix: &Mix, _| mix.contains(&5) || (mix.contains(&1) && !mix.contains(&8));
         assert_eq!(search(&['x'], fails), Some(vec![5]));
     }
 
@@ -170,7 +176,14 @@ mod tests {
     #[test]
     fn a_function_that_only_works_with_an_unfinished_one_is_not_blamed() {
         // The unfinished one is ours in every mix, so 3 also fails a test that used to pass.
-        assert_eq!(search(&['x'], |mix, _| mix.contains(&3)), None);
+        let has_unfinished = true;
+        assert_eq!(
+            search_with(has_unfinished, &['x'], |mix, _| mix.contains(&3)),
+            None
+        );
+
+        let only_x = |mix: &Mix, test| test == 'x' && mix.contains(&3);
+        assert_eq!(search_with(has_unfinished, &['x'], only_x), Some(vec![3]));
     }
 
     #[test]
