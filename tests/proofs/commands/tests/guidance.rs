@@ -71,6 +71,23 @@ fn the_window_leads_from_the_first_task_to_the_end_of_the_lab() {
 }
 
 #[test]
+fn p_replays_the_failure_on_the_screen_after_another_command_records_one() {
+    let copy = with_chapters("guidance_own_failure");
+    save_a_bug(&copy);
+    let mut seat = Seat::of(copy.command("watch"));
+    seat.wait_for("3 passed, 1 failed");
+    seat.wait_for(KEYS);
+
+    let other = r#"{"lab": "toy", "stage": 2, "test": "another_test", "seed": null, "keep": []}"#;
+    for _ in 0..2 {
+        copy.write(".lab/last_failure.json", other);
+        seat.press(b'p');
+        seat.wait_for("BROKEN at 2.000 ms: Order");
+        seat.wait_for("The book isn't running here");
+    }
+}
+
+#[test]
 fn a_later_stage_names_its_task_and_lines_fit_the_terminal() {
     let copy = with_chapters("guidance_later");
     copy.lab("goto toy 2").ends_with(0);

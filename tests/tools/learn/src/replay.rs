@@ -34,7 +34,7 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<bool, Error> {
 
     let result = match replay_own_test(workbook, args)? {
         Some(result) => result,
-        None => replay_graded_test(workbook, args, &AtomicBool::new(false))?,
+        None => replay_graded_test(workbook, args, None, &AtomicBool::new(false))?,
     };
     if args.open {
         book::open_replay(workbook, args.book)?;
@@ -80,13 +80,15 @@ fn replay_own_test(workbook: &Workbook, args: &args::Replay) -> Result<Option<Te
     )
 }
 
-/// Replays a graded test for the `r` and `p` keys. Setting `cancel` stops it without an error.
+/// Replays a graded test for the `r` and `p` keys. `shown` is the failure on the screen, which
+/// takes the place of the last recorded one. Setting `cancel` stops it without an error.
 pub fn replay_for_key(
     workbook: &Workbook,
     args: &args::Replay,
+    shown: Option<Failure>,
     cancel: &AtomicBool,
 ) -> Result<(), Error> {
-    match replay_graded_test(workbook, args, cancel) {
+    match replay_graded_test(workbook, args, shown, cancel) {
         Err(_) if cancel.load(Ordering::Relaxed) => Ok(()),
         result => result.map(|_result| ()),
     }
@@ -95,14 +97,20 @@ pub fn replay_for_key(
 fn replay_graded_test(
     workbook: &Workbook,
     args: &args::Replay,
+    shown: Option<Failure>,
     cancel: &AtomicBool,
 ) -> Result<TestResult, Error> {
-    if let Some(result) = show_recorded(workbook, args)? {
+    let last = shown
+        .or_else(|| regressions::last_failure(workbook))
+        .filter(|failure| is_selected(failure, args));
+    if let Some(last) = &last
+        && let Some(result) = show_recorded(workbook, args, last)?
+    {
         return Ok(result);
     }
 
     args.run.note_unused_keep();
-    let (lab, stage, settings) = select_run(workbook, args)?;
+    let (lab, stage, settings) = select_run(workbook, args, last)?;
     let name = match &settings.filter {
         Filter::Named(name) => name.clone(),
         _ => String::new(),
@@ -131,7 +139,11 @@ fn replay_graded_test(
 
 /// Shows the last failure as it was recorded, without details, if a rerun would have to wait for
 /// another build or couldn't add anything. Returns `None` if the test should be rerun instead.
-fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, Error> {
+fn show_recorded(
+    workbook: &Workbook,
+    args: &args::Replay,
+    last: &Failure,
+) -> Result<Option<TestResult>, Error> {
     let needs_rerun = args.run.chooses_runs()
         || args.run.keep.is_some()
         || args.without.is_some()
@@ -140,10 +152,7 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
     if needs_rerun {
         return Ok(None);
     }
-    let Some(last) = last_matching_failure(workbook, args) else {
-        return Ok(None);
-    };
-    let Some(mut result) = last.result else {
+    let Some(mut result) = last.result.clone() else {
         return Ok(None);
     };
 
@@ -213,9 +222,9 @@ fn test_named_by(workbook: &Workbook, lab: &Lab, word: String) -> Result<String,
 fn select_run<'w>(
     workbook: &'w Workbook,
     args: &args::Replay,
+    last: Option<Failure>,
 ) -> Result<(&'w Lab, &'w Stage, Settings), Error> {
     let has_explicit_run = args.run.chooses_runs();
-    let last = last_matching_failure(workbook, args);
     if !has_explicit_run && let Some(last) = &last {
         let lab = workbook.lab(&last.lab)?;
         let stage = workbook.stage(lab, &last.stage.to_string())?;
@@ -256,12 +265,10 @@ fn select_run<'w>(
     Ok((lab, stage, settings))
 }
 
-/// Returns the last failure, unless the arguments name another lab or test.
-fn last_matching_failure(workbook: &Workbook, args: &args::Replay) -> Option<Failure> {
-    regressions::last_failure(workbook).filter(|last| {
-        args.lab.as_ref().is_none_or(|lab| *lab == last.lab)
-            && args.test.as_ref().is_none_or(|test| *test == last.test)
-    })
+/// Returns true unless the arguments name another lab or test.
+fn is_selected(failure: &Failure, args: &args::Replay) -> bool {
+    args.lab.as_ref().is_none_or(|lab| *lab == failure.lab)
+        && args.test.as_ref().is_none_or(|test| *test == failure.test)
 }
 
 fn no_failure_error(args: &args::Replay) -> Error {

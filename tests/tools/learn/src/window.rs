@@ -37,7 +37,8 @@ use lab_base::style;
 use lab_base::waiting_page::OPENED;
 use lab_core::build::cargo::Built;
 use lab_core::report::readable::print_wrapped;
-use lab_core::run::testing::Settings;
+use lab_core::run::regressions::Failure;
+use lab_core::run::testing::{self, Settings, Side};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::progress::Progress;
@@ -93,8 +94,9 @@ struct Window<'w> {
     task_on_screen: Option<String>,
     /// The outcome that fills the screen, until a key or a save prints something else.
     outcome_on_screen: Option<Outcome>,
-    /// Whether the last run has a failure to fix.
-    has_failure: bool,
+    /// The failure to fix in the last run, which `r` and `p` replay. The one on disk can be from
+    /// another command, such as the replay page's test of another stage.
+    failure: Option<Failure>,
     /// [`Outcome::are_tasks_written`] for the last run.
     are_tasks_written: bool,
     /// Whether the last failure has a run that `p` can draw.
@@ -143,7 +145,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         catches: Catches::new(&progress),
         task_on_screen: None,
         outcome_on_screen: None,
-        has_failure: false,
+        failure: None,
         are_tasks_written: false,
         has_diagram: false,
         catch_to_replay: None,
@@ -258,7 +260,7 @@ impl<'w> Window<'w> {
     fn start_run(&mut self, scope: Scope<'_, 'w>) {
         style::put("\n");
         self.outcome_on_screen = None;
-        self.has_failure = false;
+        self.failure = None;
         self.are_tasks_written = false;
         self.has_diagram = false;
         self.catch_to_replay = None;
@@ -325,7 +327,10 @@ impl<'w> Window<'w> {
         self.stage = self.lab.stage(result.stage).unwrap_or(self.stage);
         self.catches.record(&self.lab.name, &result);
         let outcome = Outcome::new(self.stage, result, built);
-        self.has_failure = outcome.failure().is_some();
+        self.failure = outcome.failure().map(|test| {
+            let code = testing::package(self.workbook, self.lab, Side::Learner).code_hash();
+            Failure::new(&self.lab.name, outcome.result.stage, test, code)
+        });
         self.are_tasks_written = outcome.are_tasks_written();
         let has_failed_run = outcome.failure().is_some_and(|test| test.replay.is_some());
         let catch = self.catches.newest(&self.lab.name, &outcome.result);

@@ -34,6 +34,20 @@ pub struct Failure {
     pub code: Option<u64>,
 }
 
+impl Failure {
+    pub fn new(lab: &str, stage: u32, test: &TestResult, code: Option<u64>) -> Failure {
+        Failure {
+            lab: lab.to_string(),
+            stage,
+            test: test.name.clone(),
+            seed: test.seed,
+            keep: test.kept.clone(),
+            result: Some(test.clone()),
+            code,
+        }
+    }
+}
+
 /// This is small because every stored seed runs again on every save.
 const MAX_SEEDS_PER_TEST: usize = 3;
 
@@ -194,15 +208,7 @@ pub fn record(
     };
 
     let _lock = durable::lock(&workbook.own_folder())?;
-    let failure = Failure {
-        lab: lab.to_string(),
-        stage,
-        test: chosen.name.clone(),
-        seed: chosen.seed,
-        keep: chosen.kept.clone(),
-        result: Some(chosen.clone()),
-        code,
-    };
+    let failure = Failure::new(lab, stage, chosen, code);
     write(&last_failure_path(workbook), &failure)?;
     save_seeds(workbook, lab, results)
 }

@@ -69,6 +69,7 @@ impl<'w> Window<'w> {
         self.running = Some(Arc::clone(&cancel));
         let sender = self.sender.clone();
         let workbook = self.workbook;
+        let failure = self.failure.clone();
         let test = self.catch_to_replay.clone();
         let args = args::Replay {
             lab: test.is_some().then(|| self.lab.name.clone()),
@@ -77,7 +78,7 @@ impl<'w> Window<'w> {
             ..args::Replay::default()
         };
         scope.spawn(move || {
-            let result = replay::replay_for_key(workbook, &args, &cancel);
+            let result = replay::replay_for_key(workbook, &args, failure, &cancel);
             // The event loop may have ended.
             let _ = sender.send(Event::Replayed(result));
         });

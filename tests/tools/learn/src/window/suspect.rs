@@ -28,7 +28,7 @@ impl<'w> Window<'w> {
     /// Starts the search if a test failed. Otherwise it only builds its program, which takes
     /// several times as long the first time in a stage, while the learner is reading their task.
     pub(super) fn start_search(&mut self, scope: Scope<'_, 'w>, outcome: &Outcome) {
-        let has_failure = self.has_failure;
+        let has_failure = self.failure.is_some();
         let is_worth_preparing = !self.is_search_prepared && outcome.has_todos();
         if !has_failure && !is_worth_preparing {
             return;
@@ -69,7 +69,7 @@ impl<'w> Window<'w> {
             return;
         };
         search.pending_key = Some(key);
-        if self.has_failure {
+        if self.failure.is_some() {
             print_wrapped("  the replay starts once we've looked for the faulty function\n");
         } else {
             search.cancel();
