@@ -14,6 +14,7 @@ use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::Verdict;
 use lab_core::workbook::{Workbook, durable};
 use lab_debugger::{Trace, name_of};
+use lab_source::rust_text::tokens;
 use std::sync::atomic::AtomicBool;
 
 pub const STOPPED_AFTER_TIMEOUT: &str = "  After a timeout, we skip any remaining tests.\n";
@@ -95,6 +96,12 @@ pub fn save_run(
             "this run doesn't depend on a seed, so its test already plays it every time",
         );
     };
+    let without = trace.replay.as_ref().and_then(|replay| replay.without);
+    if let (Some(fault), None) = (without, &trace.violation) {
+        return refuse(&format!(
+            "this run passes without fault {fault}, so its test wouldn't catch the bug"
+        ));
+    }
 
     // Requiring an underscore rules out Rust's keywords.
     let name = name.to_lowercase().replace([' ', '-'], "_");
@@ -112,9 +119,13 @@ pub fn save_run(
         .iter()
         .flat_map(Stage::all_tests)
         .any(|test| test.name == name);
-    if is_graded || text.contains(&format!("fn {name}(")) {
+    // The test mustn't clash with a helper or an import either.
+    let is_used = tokens(&text)
+        .into_iter()
+        .any(|token| text.get(token) == Some(name.as_str()));
+    if is_graded || is_used {
         return refuse(&format!(
-            "a test named `{name}` already exists; choose another name"
+            "the tests already use the name `{name}`; choose another one"
         ));
     }
 
