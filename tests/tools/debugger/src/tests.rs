@@ -66,6 +66,19 @@ fn a_fault_of_server_12_is_not_marked_on_server_1() {
 }
 
 #[test]
+fn two_runs_diverge_where_a_field_gets_another_value() {
+    let run = |count: &str| {
+        let mut run = sketch::Sketch::with_fields("Node { count: 0 }");
+        run.step(1, "timer", "Tick").change("count", "0", count);
+        run.run("")
+    };
+    let story = Story::of(&run("2"), Some(&run("1")), &Selection::default());
+    assert_eq!(story.parting.map(|parting| parting.number), Some(4));
+    assert!(!run("2").is_same_as(&run("1")));
+    assert!(run("1").is_same_as(&run("1")));
+}
+
+#[test]
 fn ignores_unknown_facts_but_rejects_malformed_ones() {
     let mut file = file(json!([]), json!([{"k": "up", "t": 0, "n": 1}]));
     file["facts"] = json!({"later": [1], "faults": [{"later": true}]});

@@ -151,7 +151,7 @@ impl Story {
                  {}  ── This run continues with:\n",
                 other.terminal_text(TimerLines::Shown)
             ),
-            None => "  ── The earlier run failed here. This run continues with:\n".to_string(),
+            None => "  ── The earlier run ended here. This run continues with:\n".to_string(),
         }
     }
 }

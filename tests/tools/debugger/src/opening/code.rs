@@ -1,5 +1,6 @@
 //! Finds the code that an entry under "Look at" points to. That's the line behind the effect or the
-//! change that its [`Sentence`] talks about or, failing that, one of the functions that ran.
+//! change that its [`Sentence`] talks about or, failing that, one of the functions that ran. A step
+//! without an entry gets its code from [`Run::own_location`].
 
 use super::sentence::Sentence;
 use crate::format::{Change, Event, Kind};
@@ -28,11 +29,7 @@ impl Sentence<'_> {
         let line = locations.find(|location| {
             functions.is_empty() || functions.iter().any(|function| function.contains(location))
         });
-        // The longest function is usually the one that calls the others.
-        let longest = functions
-            .iter()
-            .min_by_key(|function| Reverse(function.last_line.abs_diff(function.first_line)));
-        match (line, longest.copied()) {
+        match (line, longest(&functions)) {
             (Some(location), _) => Target {
                 label: location.rsplit(['/', '\\']).take(1).collect(),
                 location,
@@ -120,6 +117,41 @@ impl Sentence<'_> {
             _ => "on_cancel",
         }
     }
+}
+
+impl Run {
+    /// Returns the `file:line` in the learner's functions that best accounts for step `number`, or
+    /// `None` if it ran none of them. We prefer code that changed a field, and then code that sent
+    /// a message or a response.
+    pub fn own_location(&self, number: usize) -> Option<String> {
+        let step = self.step_with_number(number)?;
+        let functions: Vec<&Function> = self.functions(step).collect();
+        let start = |function: &Function| function.location(function.first_line);
+
+        let of_change = self.changes(step).iter().find_map(|change| {
+            let writer = functions
+                .iter()
+                .copied()
+                .find(|function| !function.lines_writing(change).is_empty())?;
+            Some(line_of_change(&functions, change).unwrap_or_else(|| start(writer)))
+        });
+        let of_output = self
+            .events(step)
+            .filter(|event| event.is_output())
+            .map(Event::location)
+            .find(|location| functions.iter().any(|function| function.contains(location)));
+        of_change
+            .or(of_output.map(String::from))
+            .or(longest(&functions).map(start))
+    }
+}
+
+/// Returns the longest function, which is usually the one that calls the others.
+fn longest<'f>(functions: &[&'f Function]) -> Option<&'f Function> {
+    functions
+        .iter()
+        .copied()
+        .min_by_key(|function| Reverse(function.last_line.abs_diff(function.first_line)))
 }
 
 /// Returns the `file:line` that made `change`, if only one line of `functions` could have.

@@ -5,13 +5,13 @@
 //! the failed run with one that uses our version of the faulty function.
 
 use crate::describe::{Describer, Description};
-use crate::format::{Event, Kind};
+use crate::format::{Change, Event, Kind};
 use crate::run::Run;
 use serde::Serialize;
 use std::collections::HashSet;
 
 /// The first step in which two runs differ in what a node receives, sends, answers, writes or waits
-/// for.
+/// for, or in how its fields change.
 #[derive(Serialize)]
 pub struct Parting {
     /// The step's number, counting from 1.
@@ -36,6 +36,13 @@ impl Parting {
 }
 
 impl Run {
+    /// Returns true if the runs never [diverge](Parting), and end in the same way.
+    pub fn is_same_as(&self, other: &Run) -> bool {
+        self.length() == other.length()
+            && self.trace().violation == other.trace().violation
+            && first_difference(self, other).is_none()
+    }
+
     /// Returns the step in which a [suspect](crate::outline::Function::is_suspect) first does
     /// something wrong. `fixed` is the same run with a correct version of the suspects.
     pub fn first_wrong_step(&self, fixed: &Run) -> Option<usize> {
@@ -66,7 +73,12 @@ fn outcome(run: &Run, step: usize) -> HashSet<(Kind, u32, Option<u32>, &str)> {
 
 fn first_difference(run: &Run, other: &Run) -> Option<usize> {
     let common = run.length().min(other.length());
-    if let Some(step) = (0..common).find(|&step| behavior(run, step).ne(behavior(other, step))) {
+    let differs = |&step: &usize| {
+        behavior(run, step).ne(behavior(other, step))
+            || run.changes(step) != other.changes(step)
+            || effect_values(run, step).ne(effect_values(other, step))
+    };
+    if let Some(step) = (0..common).find(differs) {
         return Some(step);
     }
 
@@ -74,6 +86,14 @@ fn first_difference(run: &Run, other: &Run) -> Option<usize> {
     // isn't waiting for the reader's next choice.
     let has_ended = run.trace().offers.is_empty();
     (has_ended && run.length() != other.length()).then_some(common)
+}
+
+/// Returns what [`behavior`] leaves out of a step's writes and timers: their text, the changes to a
+/// saved value, and a timer's duration.
+fn effect_values(run: &Run, step: usize) -> impl Iterator<Item = (&str, &[Change], Option<u64>)> {
+    run.events(step)
+        .filter(|event| matches!(event.kind(), Kind::Write | Kind::Set))
+        .map(|event| (event.label(), event.changes(), event.timer_duration()))
 }
 
 /// The parts of an event that we compare. IDs and source lines are left out, because they shift

@@ -233,3 +233,13 @@ fn names_the_inner_variant_of_a_lost_message() {
 
     assert_contains(&run.look_at(""), "Its Raft(Append) is lost");
 }
+
+#[test]
+fn a_step_opens_at_the_line_that_changed_a_field() {
+    let mut run = sketch_with_task();
+    run.step(1, "timer", "Tick")
+        .runs(&["is_safe", "advance"])
+        .change("commit", "0", "1");
+    let location = run.run("").own_location(4);
+    assert_eq!(location.as_deref(), Some("labs/toy/src/task.rs:12"));
+}
