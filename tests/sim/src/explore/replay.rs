@@ -219,6 +219,8 @@ impl<N: Node> Script<N> {
                 }
                 None => self.take_step(scope, choice, &mut clients),
             }
+            // The world only checks this after a handler, and a step such as a crash has none.
+            self.world.try_take_over();
             self.unwind_if_failed();
             after(self);
             remaining = rest;

@@ -8,7 +8,7 @@ use crate::check::{Checker, Violation};
 use crate::disk::Kept;
 use crate::key::Draw;
 use crate::scenario::Ask;
-use crate::trace::{Offer, clock_text};
+use crate::trace::{Kind, Offer, clock_text};
 use crate::world::World;
 use crate::world::host::Waiting;
 use crate::world::network::all_links;
@@ -38,7 +38,7 @@ enum Action {
     Isolate(usize),
     Heal,
     Ask(u32),
-    /// Runs the simulation for this many microseconds.
+    /// Releases the held messages, and runs the simulation for this many microseconds.
     Run(u64),
 }
 
@@ -65,7 +65,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// If the replay has reached the point where the reader takes over, applies their choices, ends
     /// the run and returns true. Call this between events.
     #[inline]
-    pub(super) fn try_take_over(&mut self) -> bool {
+    pub(crate) fn try_take_over(&mut self) -> bool {
         self.core.net.recorder.is_some() && self.take_over()
     }
 
@@ -79,6 +79,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         };
 
         self.core.net.injector.disabled = true;
+        self.core.net.cancel_scripted_faults();
         for i in 0..self.core.hosts.len() {
             self.core.hosts[i].planned_interruption = None;
             self.catch_up(i);
@@ -148,7 +149,18 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 ("deliver a copy", DeliverCopy(id)),
                 ("lose", Lose(id)),
             ];
-            menu.add(format_args!("{text} from {from} to {to}"), &actions);
+            let when = self.describe_departure(id);
+            menu.add(format_args!("{text} from {from} to {to}{when}"), &actions);
+        }
+    }
+
+    /// Returns a suffix such as `, sent at 4.000 ms`, which tells similar messages apart.
+    fn describe_departure(&self, id: u64) -> String {
+        let recorder = self.net().recorder.as_ref();
+        match recorder.and_then(|recorder| recorder.lines.departure(id)) {
+            Some(event) if event.k == Kind::Dup => format!(", copied at {}", clock_text(event.t)),
+            Some(event) => format!(", sent at {}", clock_text(event.t)),
+            None => String::new(),
         }
     }
 
@@ -266,6 +278,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 }
             }
             Action::Run(time) => {
+                self.core.net.release_all();
                 let until = self.now() + time;
                 self.run_until(until);
                 if !self.failed() {

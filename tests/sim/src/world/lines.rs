@@ -109,6 +109,14 @@ impl Lines {
             .map(|takeover| takeover.choices)
     }
 
+    /// Returns the event that sent the message with this ID or, for a copy, that made it.
+    pub(super) fn departure(&self, id: u64) -> Option<&Event> {
+        self.lines
+            .iter()
+            .map(|line| &line.event)
+            .rfind(|event| matches!(event.k, Kind::Send | Kind::Dup) && event.id == Some(id))
+    }
+
     /// Ends a run that the reader has taken over.
     pub(super) fn end_with(&mut self, chosen: Vec<Offer>, offers: Vec<Offer>) {
         self.head.chosen = chosen;

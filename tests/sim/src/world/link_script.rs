@@ -94,6 +94,24 @@ impl<N: Node> Network<N> {
         }
     }
 
+    /// Does a [`Network::release`] on every link.
+    pub(super) fn release_all(&mut self) {
+        for (from, to) in all_links(self.addrs.len() as u16) {
+            self.release(from, to);
+        }
+    }
+
+    /// Cancels the script's instructions to lose, duplicate or delay new messages.
+    pub(super) fn cancel_scripted_faults(&mut self) {
+        for link in &mut self.links {
+            if let Some(script) = &mut link.script {
+                script.drop_next = 0;
+                script.duplicate_next = None;
+                script.delay = None;
+            }
+        }
+    }
+
     pub(crate) fn drop_next(&mut self, from: u16, to: u16, n: usize) {
         self.script(from, to).drop_next = n;
     }

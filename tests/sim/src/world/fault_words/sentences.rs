@@ -14,16 +14,6 @@ use crate::world::lines::Lines;
 /// A longer message is truncated, and a longer list of links is avoided if possible.
 const MAX_LABEL_BYTES: usize = 70;
 
-/// Describes how long a fault lasted. `duration` is in microseconds, and `None` if it never ended.
-fn span_text(fault: &InjectedFault, duration: Option<u64>) -> String {
-    match (fault.key.kind, duration) {
-        (FaultKind::NodeGone | FaultKind::LinkGone, _) => "forever".into(),
-        (_, None) => "for the rest of the run".into(),
-        (_, Some(0)) => "for an instant".into(),
-        (_, Some(micros)) => format!("for {}", duration_text(micros)),
-    }
-}
-
 /// Summarizes the faults of a series after the first one.
 fn rest_of_series(series: &[&InjectedFault]) -> String {
     let [_, .., last] = series else {
@@ -130,12 +120,25 @@ impl Lines {
                 format!(
                     "{node}: {} {}",
                     first_event?.m,
-                    span_text(fault, end.checked_sub(fault.time))
+                    self.span_text(fault, end.checked_sub(fault.time))
                 )
             }
             _ if fault.events.is_empty() => return None,
             _ => format!("{}: {}", self.name(first_event?.n), first_event?.m),
         })
+    }
+
+    /// Describes how long a fault lasted. `duration` is in microseconds, and `None` if it hasn't
+    /// ended.
+    fn span_text(&self, fault: &InjectedFault, duration: Option<u64>) -> String {
+        let awaits_choice = !self.head.offers.is_empty();
+        match (fault.key.kind, duration) {
+            (FaultKind::NodeGone | FaultKind::LinkGone, _) => "forever".into(),
+            (_, None) if awaits_choice => "beyond the latest step".into(),
+            (_, None) => "for the rest of the run".into(),
+            (_, Some(0)) => "for an instant".into(),
+            (_, Some(micros)) => format!("for {}", duration_text(micros)),
+        }
     }
 
     fn describe_delay(&self, fault: &InjectedFault) -> Option<String> {
@@ -145,7 +148,7 @@ impl Lines {
             .find_message_event(Kind::Recv, id)
             .or_else(|| self.find_message_event(Kind::Drop, id))
             .map(|index| self.event_at(index).t);
-        let mut span = span_text(fault, end.map(|end| end - sent.t));
+        let mut span = self.span_text(fault, end.map(|end| end - sent.t));
         let mut resumptions = self.events(0).filter(|event| event.k == Kind::Resume);
         if resumptions.any(|event| Some(event.t) == end && Some(event.n) == sent.to) {
             span += ", including its wait at the paused node";
@@ -184,7 +187,7 @@ impl Lines {
             None => fault.time,
         };
         let end = self.find_node_event(node, &[Kind::Sync, Kind::Crash], from);
-        let span = span_text(fault, end.map(|end| self.event_at(end).t - start));
+        let span = self.span_text(fault, end.map(|end| self.event_at(end).t - start));
         format!("a sync of {} is slow, and lasts {span}", self.name(node))
     }
 
@@ -212,7 +215,7 @@ impl Lines {
         };
 
         let end = self.end_of_cut(group.last()?);
-        let span = span_text(fault, end.map(|end| end.time - fault.time));
+        let span = self.span_text(fault, end.map(|end| end.time - fault.time));
         Some(format!("{subject} cut {span}{others}"))
     }
 
@@ -227,7 +230,7 @@ impl Lines {
         let durations: Option<Vec<u64>> =
             stops.iter().map(|index| self.duration_of(*index)).collect();
         let longest = durations.and_then(|all| all.into_iter().max());
-        let span = span_text(fault, longest);
+        let span = self.span_text(fault, longest);
 
         let how = match (fault.key.kind, fault.follow_up) {
             (_, Some(FollowUp::Interruption(..))) => " between two effects of a later handler",
