@@ -320,6 +320,11 @@ impl Test {
         }
     }
 
+    /// In a replay, returns a copy of `scenario` that records the details that it asked for.
+    pub(crate) fn with_details<N: Node>(&self, scenario: &Scenario<N>) -> Option<Scenario<N>> {
+        self.settings.with_details(scenario)
+    }
+
     /// Counts a run that was made elsewhere, and ends the test if it failed. `run_name` is appended
     /// to the failure's message.
     #[track_caller]

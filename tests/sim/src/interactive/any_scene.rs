@@ -61,7 +61,11 @@ impl<N: Node> AnyScene for Scene<N> {
     }
 
     fn play(&self, test: &mut Test, lab: &str, path: Vec<Choice>, name: Option<&str>) {
-        saved::play(test, lab, &InteractiveRun::on(self, path), name);
+        let detailed = test
+            .with_details(&self.scenario)
+            .map(|scenario| self.with_scenario(scenario));
+        let scene = detailed.as_ref().unwrap_or(self);
+        saved::play(test, lab, &InteractiveRun::on(scene, path), name);
     }
 }
 

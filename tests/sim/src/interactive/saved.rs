@@ -61,7 +61,15 @@ pub(super) fn play<N: Node>(
     name: Option<&str>,
 ) {
     let playback = run.playback(0);
-    let frame = run.look(0);
+    let mut frame = run.look(0);
+    if let Some(name) = name {
+        let possible = frame
+            .parted
+            .as_ref()
+            .map_or(run.path().len(), |parted| parted.after);
+        frame.trace.test = name.to_owned();
+        frame.trace.impossible_steps = Some(run.path().len() - possible);
+    }
     if let (Some(name), Some(parted)) = (name, &frame.parted) {
         println!(
             "{name}: holds as far as it can be followed, {} of {} steps; then `{}`: {}",

@@ -55,6 +55,18 @@ impl<N: Node> Scene<N> {
         self
     }
 
+    /// Returns a copy of the scene that plays `scenario`.
+    pub(super) fn with_scenario(&self, scenario: Scenario<N>) -> Self {
+        Scene {
+            name: self.name,
+            scenario,
+            checker: self.checker.clone(),
+            watched: self.watched.clone(),
+            asks: self.asks.clone(),
+            wait: self.wait,
+        }
+    }
+
     pub(super) fn index_of(&self, node: Addr) -> Option<usize> {
         self.scenario
             .places

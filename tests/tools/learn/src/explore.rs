@@ -23,7 +23,7 @@ use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{results, standing};
 use program::{Build, CompilerOutput};
 
-pub use saved::{replay, test_saved_paths};
+pub use saved::{play_path, test_saved_paths};
 
 /// The cargo test target with a lab's *scenes*, the setups that a learner can explore.
 const TARGET: &str = "explore";

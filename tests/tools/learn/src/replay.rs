@@ -28,13 +28,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Replays the selected run, and returns true if it passes now.
 pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<bool, Error> {
-    if let Some(passed) = explore::replay(workbook, args)? {
-        return Ok(passed);
-    }
-
-    let result = match replay_own_test(workbook, args)? {
-        Some(result) => result,
-        None => replay_graded_test(workbook, args, None, &AtomicBool::new(false))?,
+    let result = if let Some(result) = replay_saved_path(workbook, args)? {
+        result
+    } else if let Some(result) = replay_own_test(workbook, args)? {
+        result
+    } else {
+        replay_graded_test(workbook, args, None, &AtomicBool::new(false))?
     };
     if args.open {
         book::open_replay(workbook, args.book)?;
@@ -48,6 +47,39 @@ pub fn command_for(lab: &Lab) -> String {
         Some(_) => format!("cargo lab replay {}", lab.name),
         None => "cargo lab replay".into(),
     }
+}
+
+/// Replays a path that was saved in the explorer, as in `cargo lab replay lock path-1`. Returns
+/// `None` if the arguments don't name one.
+fn replay_saved_path(
+    workbook: &Workbook,
+    args: &args::Replay,
+) -> Result<Option<TestResult>, Error> {
+    let (Some(lab), Some(name)) = (&args.lab, &args.test) else {
+        return Ok(None);
+    };
+    let lab = workbook.lab(lab)?;
+    if !regressions::saved_paths(workbook, &lab.name).contains(name) {
+        return Ok(None);
+    }
+
+    let result = rerun(
+        workbook,
+        lab,
+        None,
+        name,
+        Settings::default(),
+        args,
+        |_package, settings| explore::play_path(workbook, lab, name, settings).map(Some),
+    )?;
+    // A path that can't be followed passes, and only its output says why.
+    if let Some(result) = &result
+        && result.verdict == Verdict::Passed
+        && args.from.is_none()
+    {
+        style::put(&screen::printed(result));
+    }
+    Ok(result)
 }
 
 /// Replays a test from `tests/mine.rs`. Returns `None` if the arguments don't name one.

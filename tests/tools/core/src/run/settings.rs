@@ -5,6 +5,7 @@ use crate::workbook::manifest::{Kind, Test};
 use crate::workbook::verdict::TestResult;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use std::process::Command;
 
 /// How to run the tests. The default runs every test with the public seeds.
 #[derive(Clone, Debug, Default)]
@@ -61,6 +62,21 @@ pub struct Settings {
 }
 
 impl Settings {
+    /// Tells the test that `command` starts where to write its trace, in how much detail, and where
+    /// the user takes over.
+    pub fn configure_trace(&self, command: &mut Command) {
+        if let Some(trace) = &self.trace {
+            command.env("LAB_TRACE", trace);
+        }
+        if self.detailed {
+            command.env("LAB_DETAILED", "1");
+        }
+        if !self.takeover.is_empty() {
+            let numbers: Vec<_> = self.takeover.iter().map(usize::to_string).collect();
+            command.env("LAB_TAKEOVER", numbers.join(","));
+        }
+    }
+
     /// Returns true if we only run one seed, one schedule, or fewer seeds than usual. Passing those
     /// doesn't count as passing the test.
     pub fn is_partial(&self) -> bool {

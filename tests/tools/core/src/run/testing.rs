@@ -266,24 +266,15 @@ impl StageRunner<'_> {
         if let Some(key) = &settings.seed_key {
             command.env("LAB_SEED_KEY", key);
         }
-        if let Some(trace) = &settings.trace {
-            command.env("LAB_TRACE", trace);
-        }
+        settings.configure_trace(command);
         if let Some(bug) = &settings.bug {
             command.env("LAB_BUG", bug);
         }
         if let Some(schedule) = &settings.schedule {
             command.env("LAB_SCHEDULE", schedule);
         }
-        if settings.detailed {
-            command.env("LAB_DETAILED", "1");
-        }
         if let Some(part) = settings.part {
             command.env("LAB_PART", part.to_string());
-        }
-        if !settings.takeover.is_empty() {
-            let numbers: Vec<_> = settings.takeover.iter().map(usize::to_string).collect();
-            command.env("LAB_TAKEOVER", numbers.join(","));
         }
         if let Some(ours) = &settings.ours {
             command.env("LAB_OURS", ours);

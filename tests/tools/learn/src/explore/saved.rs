@@ -5,18 +5,16 @@
 
 use super::program::{self, Build, CompilerOutput};
 use super::{TARGET, has_scenes};
-use crate::args;
-use crate::book;
-use crate::last_run;
 use lab_base::error::Error;
 use lab_base::style::{self, Color, paint};
 use lab_core::run::evidence::TestProcess;
 use lab_core::run::regressions;
+use lab_core::run::testing::Settings;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
-use lab_core::workbook::verdict::Verdict;
+use lab_core::workbook::points::Points;
+use lab_core::workbook::verdict::{TestResult, Verdict};
 use serde_json::{Value, json};
-use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 /// The test that plays saved paths.
@@ -25,6 +23,11 @@ const TEST: &str = "saved_paths";
 /// Saves the path in `response`. Returns JSON for the page, with either its name or an error.
 pub fn save(workbook: &Workbook, lab: &Lab, response: &Value) -> Result<Value, Error> {
     let frame = &response["frame"];
+    if !frame["parted"].is_null() {
+        return Ok(
+            json!({ "error": "some of these steps aren't possible with your current code" }),
+        );
+    }
     let steps = frame["path"].as_array().filter(|steps| !steps.is_empty());
     let (Some(scene), Some(steps), Some(sim_version)) =
         (frame["scene"].as_str(), steps, response["kit"].as_u64())
@@ -53,31 +56,23 @@ pub fn save(workbook: &Workbook, lab: &Lab, response: &Value) -> Result<Value, E
     })
 }
 
-/// Replays a saved path, as in `cargo lab replay lock path-1`, and returns whether it passes.
-/// Returns `None` if the arguments don't name one.
-pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<Option<bool>, Error> {
-    let (Some(lab), Some(name)) = (&args.lab, args.test.as_deref()) else {
-        return Ok(None);
-    };
-    let lab = workbook.lab(lab)?;
-    if !regressions::saved_paths(workbook, &lab.name)
-        .iter()
-        .any(|path| path == name)
-    {
-        return Ok(None);
-    }
-
-    let (outcome, trace) =
-        last_run::record(workbook, |path| play(workbook, lab, Some((name, path))))?;
-    last_run::publish(workbook, trace.as_ref(), None)?;
-    if let Some(trace) = trace {
-        last_run::print(trace, None, &args.steps)?;
-    }
-    style::put(&outcome.render());
-    if args.open {
-        book::open_replay(workbook, args.book)?;
-    }
-    Ok(Some(outcome.verdict == Verdict::Passed))
+/// Plays the saved path `name`, and records its trace as `settings` say.
+pub fn play_path(
+    workbook: &Workbook,
+    lab: &Lab,
+    name: &str,
+    settings: &Settings,
+) -> Result<TestResult, Error> {
+    let outcome = play(workbook, lab, Some((name, settings)))?;
+    let mut result = TestResult::blank(
+        name,
+        "",
+        Points::default(),
+        outcome.verdict,
+        outcome.message,
+    );
+    result.output.printed = outcome.output;
+    Ok(result)
 }
 
 /// Plays all of the lab's saved paths, and returns true unless one fails.
@@ -119,16 +114,24 @@ impl Outcome {
     }
 }
 
-/// Plays all saved paths, or `only` the one with the given name, whose trace is then written to the
-/// given file.
-fn play(workbook: &Workbook, lab: &Lab, only: Option<(&str, &Path)>) -> Result<Outcome, Error> {
+/// Plays all saved paths, or `only` the one with the given name, which is then recorded with the
+/// given settings.
+fn play(workbook: &Workbook, lab: &Lab, only: Option<(&str, &Settings)>) -> Result<Outcome, Error> {
     workbook.require_lib(&lab.name)?;
-    let Build::Ready(program) = program::ensure_built(workbook, lab, CompilerOutput::Shown)? else {
-        return Ok(Outcome {
-            verdict: Verdict::NotBuilt,
-            message: format!("the target `{TARGET}` doesn't compile"),
-            output: String::new(),
-        });
+    let program = match program::ensure_built(workbook, lab, CompilerOutput::Shown)? {
+        Build::Ready(program) => program,
+        Build::Failed { compiler_output } => {
+            let errors = style::without_colors(&compiler_output);
+            let first = errors.lines().find(|line| line.starts_with("error"));
+            return Ok(Outcome {
+                verdict: Verdict::NotBuilt,
+                message: format!(
+                    "the target `{TARGET}` doesn't compile\n{}",
+                    first.unwrap_or_default()
+                ),
+                output: String::new(),
+            });
+        }
     };
 
     let test = TestProcess {
@@ -140,8 +143,9 @@ fn play(workbook: &Workbook, lab: &Lab, only: Option<(&str, &Path)>) -> Result<O
     };
     let evidence = test.run(&lab.limits(), &AtomicBool::new(false), |command| {
         command.env_remove("LAB_PATH");
-        if let Some((name, trace)) = only {
-            command.env("LAB_PATH", name).env("LAB_TRACE", trace);
+        if let Some((name, settings)) = only {
+            command.env("LAB_PATH", name);
+            settings.configure_trace(command);
         }
     })?;
 

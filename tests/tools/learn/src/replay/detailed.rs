@@ -23,7 +23,8 @@ const OPTIONS_HELP: &str = "takes --at STEP for all fields, --only TEXT for the 
     a value, --whole,\n  --without FAULT, --from STEP to take over, and --open for a diagram.\n";
 
 /// Reruns the test `name` by calling `run_test`, publishes its trace, and prints or saves the run.
-/// `stage` is `None` for one of the learner's own tests. Returns `None` if there's no such test.
+/// `stage` is `None` for one of the learner's own tests or saved paths. Returns `None` if there's no
+/// such test.
 pub(super) fn rerun(
     workbook: &Workbook,
     lab: &Lab,
@@ -191,20 +192,26 @@ fn print(
         _ => style::put(&screen::single_test(result)),
     }
 
-    let has_seed = head.as_ref().is_some_and(|head| head.seed.is_some());
     match result.verdict {
-        Verdict::Passed => {
-            print_wrapped(&paint(Color::Green, &success_message(lab, args, has_seed)))
-        }
+        Verdict::Passed => print_wrapped(&paint(
+            Color::Green,
+            &success_message(lab, args, head.as_ref()),
+        )),
+        Verdict::NotBuilt => {}
         _ if head.is_none() => style::put(NO_TRACE),
         _ => {}
     }
     Ok(())
 }
 
-fn success_message(lab: &Lab, args: &args::Replay, has_seed: bool) -> String {
+fn success_message(lab: &Lab, args: &args::Replay, head: Option<&Trace>) -> String {
+    let has_seed = head.is_some_and(|head| head.seed.is_some());
+    let is_stuck = head.is_some_and(|head| head.impossible_steps > Some(0));
     match args.without {
         Some(number) => format!("  without fault {number}, the run passes\n"),
+        None if is_stuck => {
+            "  your code can't follow this path to its end, so the bug may still be there\n".into()
+        }
         None if has_seed => format!(
             "  this run passes, but your change might only avoid the fault. Check with \
              `cargo lab test {}`\n",
