@@ -21,6 +21,7 @@ pub mod portable;
 pub mod position;
 pub mod programs;
 pub mod root;
+pub mod sources;
 pub mod stamp;
 pub mod style;
 pub mod waiting_page;

@@ -7,6 +7,7 @@
 use super::NO_TRACE;
 use crate::{args, last_run, own_tests};
 use lab_base::error::Error;
+use lab_base::sources;
 use lab_base::style::{self, Color, paint};
 use lab_core::build::cargo::Package;
 use lab_core::report::readable::print_wrapped;
@@ -38,6 +39,8 @@ pub(super) fn rerun(
     let mut package = testing::package(workbook, lab, Side::Learner);
     settings.detailed = true;
     settings.locates_fault = true;
+    // Read these before the build, so that an edit during the run shows up as an edit.
+    let sources = sources::read(&workbook.root, &workbook.lab_folder(&lab.name).join("src"));
     let mut run = |settings: &mut Settings| {
         let (result, mut trace) = last_run::record(workbook, |path| {
             settings.trace = Some(path.to_path_buf());
@@ -45,8 +48,9 @@ pub(super) fn rerun(
         })?;
         // Only the first run shows the compiler's output.
         package.quiet = true;
-        if let Some(TraceFile { trace, .. }) = &mut trace {
-            trace.replay = Some(replay_info(workbook, lab, stage, trace));
+        if let Some(file) = &mut trace {
+            file.trace.replay = Some(replay_info(workbook, lab, stage, &file.trace));
+            file.sources.clone_from(&sources);
         }
         Ok::<_, Error>((result, trace))
     };

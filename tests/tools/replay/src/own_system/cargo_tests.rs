@@ -8,6 +8,7 @@
 //! - `beside.json`, if it exists, is the earlier run that the page compares it with.
 
 use crate::page::{Change, Task, TaskResult, Tests};
+use lab_base::sources;
 use lab_debugger::format::Replay;
 use lab_debugger::{Run, Trace, TraceFile};
 use std::error::Error;
@@ -158,6 +159,7 @@ impl CargoTests {
     /// either empty, or the number of events to replay followed by the reader's choices.
     fn record(&self, failed: &Trace, kept: &[String], takeover: &[usize]) -> Result<TraceFile> {
         let path = self.fresh_path("recorded.json")?;
+        let sources = sources::read(&self.workspace, &self.package.join("src"));
         let mut vars = vec![
             ("LAB_DETAILED", "1".to_string()),
             ("LAB_PART", failed.part.to_string()),
@@ -186,6 +188,7 @@ impl CargoTests {
         }
 
         let mut file = TraceFile::from_json(&fs::read_to_string(path)?)?;
+        file.sources = sources;
         file.trace.replay = Some(Replay {
             can_take_over: true,
             ..Replay::default()
