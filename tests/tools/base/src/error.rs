@@ -13,7 +13,7 @@ pub const GOOD: u8 = 0;
 /// The exit code of a command whose tests or checks failed.
 pub const NOT_GREEN: u8 = 1;
 /// The exit code for an invalid command line.
-const USAGE: u8 = 2;
+pub const USAGE: u8 = 2;
 /// The exit code of a command that found something missing or broken on this machine.
 pub const ENVIRONMENT: u8 = 3;
 /// The exit code after Ctrl-C, which by convention is 128 plus the number of `SIGINT`.

@@ -4,13 +4,16 @@
 //!
 //! | `for` | other fields | effect |
 //! |---|---|---|
-//! | `story` | a [`Selection`] | returns the run's [`Story`] |
+//! | `version` | | identifies the run and the learner's edits since, or is `null` without a run |
+//! | `story` | a [`Selection`] | returns the run's [`Story`] and its version |
 //! | `step` | `number` | returns that step, the nodes' state after it, and its source files |
 //! | `run` | a [`Change`] | runs [`Task::Again`] |
 //! | `stage` | | runs [`Task::All`] |
 //! | `newest` | | runs [`Task::Newest`] |
 //!
 //! If that fails, the response is `{"error": "…"}`, still with status 200.
+
+mod version;
 
 use crate::http::{JSON, Request, Response, SCRIPT, STYLE};
 use lab_base::stamp::{self, Stamp};
@@ -21,9 +24,10 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Component, Path};
 use std::sync::{Arc, Mutex, PoisonError};
+use version::Version;
 
 /// The static files, as `(URL path, content type, contents)`.
-const FILES: [(&str, &str, &str); 6] = [
+const FILES: [(&str, &str, &str); 9] = [
     ("/.lab/replay.css", STYLE, include_str!("page/replay.css")),
     ("/.lab/replay.js", SCRIPT, include_str!("page/replay.js")),
     (
@@ -37,9 +41,24 @@ const FILES: [(&str, &str, &str); 6] = [
         include_str!("page/replay/panels.js"),
     ),
     (
+        "/.lab/replay/server.js",
+        SCRIPT,
+        include_str!("page/replay/server.js"),
+    ),
+    (
+        "/.lab/replay/status.js",
+        SCRIPT,
+        include_str!("page/replay/status.js"),
+    ),
+    (
         "/.lab/replay/steps.js",
         SCRIPT,
         include_str!("page/replay/steps.js"),
+    ),
+    (
+        "/.lab/replay/tasks.js",
+        SCRIPT,
+        include_str!("page/replay/tasks.js"),
     ),
     (
         "/.lab/replay/verdict.js",
@@ -106,6 +125,10 @@ struct Runs {
 }
 
 impl Runs {
+    fn version(&self, root: &Path) -> Version {
+        Version::new(&self.current, &self.stamp, root)
+    }
+
     /// Returns the failure that a rerun starts from. That's the earlier run if the current one
     /// passed, or is itself the result of a [`Change`].
     fn original_failure(&self) -> &Run {
@@ -160,51 +183,81 @@ impl ReplayPage {
     fn handle_query(&self, body: &[u8], tests: &dyn Tests) -> Result<Value, String> {
         let query: Value = serde_json::from_slice(body).map_err(|err| err.to_string())?;
         let runs = self.load_runs(tests.trace())?;
+        if query["for"] == "version" {
+            return Ok(json!(runs.map(|runs| runs.version(tests.root()))));
+        }
+        let runs = runs.ok_or("no failure has been recorded yet")?;
         let run = &runs.current;
 
         match query["for"].as_str() {
             Some("story") => {
                 let selection: Selection =
                     serde_json::from_value(query).map_err(|err| err.to_string())?;
-                Ok(json!(Story::of(run, runs.earlier.as_ref(), &selection)))
+                let mut story = json!(Story::of(run, runs.earlier.as_ref(), &selection));
+                story["version"] = json!(runs.version(tests.root()));
+                Ok(story)
             }
             Some("step") => {
                 let number = query["number"].as_u64().unwrap_or(0) as usize;
-                step_details(run, number, tests.root())
+                let mut details = step_details(run, number, tests.root())?;
+                details["version"] = json!(runs.version(tests.root()));
+                Ok(details)
             }
             Some("run") => {
                 let change = serde_json::from_value(query).map_err(|err| err.to_string())?;
-                run_task(tests, Task::Again(runs.original_failure().file(), change))
+                self.run_task(
+                    tests,
+                    &runs,
+                    Task::Again(runs.original_failure().file(), change),
+                )
             }
-            Some("stage") => run_task(tests, Task::All(run.trace())),
-            Some("newest") => run_task(tests, Task::Newest),
+            Some("stage") => self.run_task(tests, &runs, Task::All(run.trace())),
+            Some("newest") => self.run_task(tests, &runs, Task::Newest),
             _ => Err(
-                "the page must ask for a story, a step, a run, a stage or the newest failure"
+                "the page must ask for a version, a story, a step, a run, a stage or the \
+                      newest failure"
                     .into(),
             ),
         }
     }
 
-    fn load_runs(&self, path: &Path) -> Result<Arc<Runs>, String> {
+    /// Carries out `task`. In the result, `has_run` tells the page that there's a new trace to
+    /// load, and `is_same` that its run doesn't differ from the one `before`.
+    fn run_task(&self, tests: &dyn Tests, before: &Runs, task: Task<'_>) -> Result<Value, String> {
+        let result = tests
+            .run(task)
+            .unwrap_or_else(|output| TaskResult { code: None, output });
+        let after = self.load_runs(tests.trace())?;
+        let new = after.as_ref().filter(|after| after.stamp != before.stamp);
+        Ok(json!({
+            "code": result.code,
+            "said": result.output.trim(),
+            "has_run": new.is_some(),
+            "is_same": new.is_some_and(|new| new.current.is_same_as(&before.current)),
+            "version": after.as_ref().map(|after| after.version(tests.root())),
+        }))
+    }
+
+    /// Returns `None` if there's no trace at `path`.
+    fn load_runs(&self, path: &Path) -> Result<Option<Arc<Runs>>, String> {
         let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
         let stamp = stamp::file(path);
         if let Some(runs) = &*cache
             && runs.stamp == stamp
         {
-            return Ok(runs.clone());
+            return Ok(Some(runs.clone()));
         }
 
-        let current = read_run(path)?.ok_or(
-            "No failure has been recorded yet. After a test fails, press p in `cargo lab`.",
-        )?;
+        let Some(current) = read_run(path)? else {
+            return Ok(None);
+        };
         let earlier = read_run(&path.with_file_name("beside.json"))?;
-        let runs = Arc::new(Runs {
+        *cache = Some(Arc::new(Runs {
             stamp,
             current,
             earlier,
-        });
-        *cache = Some(runs.clone());
-        Ok(runs)
+        }));
+        Ok(cache.clone())
     }
 }
 
@@ -219,15 +272,8 @@ pub(crate) fn read_run(path: &Path) -> Result<Option<Run>, String> {
     Ok(Some(Run::new(file)))
 }
 
-/// Carries out `task`. In the result, `has_run` tells the page that there's a new trace to load.
-fn run_task(tests: &dyn Tests, task: Task<'_>) -> Result<Value, String> {
-    let old_stamp = stamp::file(tests.trace());
-    let result = tests.run(task)?;
-    let has_run = stamp::file(tests.trace()) != old_stamp;
-    Ok(json!({ "code": result.code, "said": result.output.trim(), "has_run": has_run }))
-}
-
-/// Returns a step with full values, the nodes' state after it, and each source file it refers to.
+/// Returns a step with full values, the nodes' state after it, each source file it refers to, and
+/// the line to open. The learner's files are as they were when the run was made.
 fn step_details(run: &Run, number: usize, root: &Path) -> Result<Value, String> {
     let step =
         Description::whole(run, number).ok_or_else(|| format!("this run has no step {number}"))?;
@@ -238,12 +284,19 @@ fn step_details(run: &Run, number: usize, root: &Path) -> Result<Value, String> 
             && is_servable_source(path)
             && sources[path].is_null()
         {
-            sources[path] = fs::read_to_string(root.join(path))
+            let recorded = run.file().sources.get(path).cloned();
+            sources[path] = recorded
+                .map_or_else(|| fs::read_to_string(root.join(path)), Ok)
                 .unwrap_or_else(|err| format!("cannot read {path}: {err}"))
                 .into();
         }
     }
-    Ok(json!({ "step": step, "nodes": states(run, number), "sources": sources }))
+    Ok(json!({
+        "step": step,
+        "nodes": states(run, number),
+        "sources": sources,
+        "location": run.own_location(number),
+    }))
 }
 
 /// Returns true if `path` names a Rust file, and is neither absolute nor has a `..` in it.

@@ -6,10 +6,11 @@
 use super::frame::render_in_book;
 use super::http::{Request, Response};
 use super::{Site, runner};
+use lab_base::error::USAGE;
 use lab_replay::Trace;
 use lab_replay::page::{BODY, Change, Task, TaskResult, Tests};
 use std::path::Path;
-use std::process::Stdio;
+use std::process::{Output, Stdio};
 
 /// Handles `request` if it belongs to the replay page.
 pub fn respond(request: &Request, site: &Site) -> Option<Response> {
@@ -47,16 +48,26 @@ impl Tests for Site {
             .stdin(Stdio::null())
             .output()
             .map_err(|error| format!("`cargo lab` didn't start: {error}"))?;
-        let printed = if output.stdout.is_empty() {
-            &output.stderr
-        } else {
-            &output.stdout
-        };
         Ok(TaskResult {
             code: output.status.code(),
-            output: String::from_utf8_lossy(printed).into(),
+            output: message_for_page(&output),
         })
     }
+}
+
+/// Returns what `cargo lab` printed. An error about an option, such as `error: --save: …`, is cut
+/// down to its reason, because the reader never typed that option.
+fn message_for_page(output: &Output) -> String {
+    let is_rejected = output.status.code() == Some(USAGE.into());
+    if !is_rejected && !output.stdout.is_empty() {
+        return String::from_utf8_lossy(&output.stdout).into();
+    }
+
+    let errors = String::from_utf8_lossy(&output.stderr);
+    let reason = errors
+        .rsplit_once("error: --")
+        .and_then(|(_, rest)| Some(rest.split_once(": ")?.1));
+    reason.unwrap_or(&errors).into()
 }
 
 /// Returns the options that make `cargo lab replay` repeat the `failed` run with `change` applied.

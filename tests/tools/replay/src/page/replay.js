@@ -1,17 +1,20 @@
 // The <lab-replay> element, which shows a failed run as a list of steps next to a time diagram. Selecting a step shows
 // its source code and the nodes' state. The reader can also rerun the failure without a fault, or take over by hand.
 //
-// This file holds the state and handles events. The modules in `replay/` render the HTML, and `page.rs` is the server.
+// This file holds the state and handles events. In `replay/`, `tasks.js` runs tests and most other modules render
+// HTML. `page.rs` is the server.
 import { clamp, clicked, find, html, patch } from '/assets/live/html.js';
 import { diagram, lanesOf, mark } from './replay/diagram.js';
 import { offerPanel, sourcePanel, statePanel, stepPanel } from './replay/panels.js';
+import { isSameVersion, post } from './replay/server.js';
+import { status } from './replay/status.js';
 import { steps } from './replay/steps.js';
+import { Tasks, changeOf } from './replay/tasks.js';
 import { chart, verdict } from './replay/verdict.js';
 
-/** @typedef {import('./replay/types.js').TaskResult} TaskResult */
 /** @typedef {import('./replay/types.js').Selected} Selected */
 /** @typedef {import('./replay/types.js').Story} Story */
-/** @typedef {{without?: number | null, from?: number | null, choices?: number[], save?: string}} Change */
+/** @typedef {import('./replay/types.js').Version} Version */
 
 const MAX_SHOWN_STEPS = 1500;
 /** How many steps one click on a fold reveals. */
@@ -33,6 +36,7 @@ const LEGEND = {
 
 const DETAILS_CHECKBOX = html`<label><input type="checkbox" name="details"> Every effect</label>`;
 const STORY = html`<div class="rp-story"><div class="rp-steps"></div><div class="rp-diagram"></div></div>`;
+const NO_MATCH = html`<p class="rp-no-match" hidden>No step matches the filter.</p>`;
 const LEGEND_MARKS = Object.entries(LEGEND).map(
   ([kind, word]) => html`<span><svg viewBox="-9 -9 18 18" aria-hidden="true">${mark(kind)}</svg>${word}</span>`,
 );
@@ -51,24 +55,11 @@ const FRAME = html`<div class="rp-top"></div><div class="rp-status" role="status
       placeholder="name_of_a_test" required><button>Keep as a test</button></form></div>
   <div class="rp-chart" tabindex="0" role="group" aria-label="The run over time"></div>
   <div class="rp-scroll" tabindex="0" role="group"
-      aria-label="The steps. The arrow keys select one."><div class="rp-lanes"></div>${STORY}</div>
+      aria-label="The steps. The arrow keys select one."><div class="rp-lanes"></div>${NO_MATCH}${STORY}</div>
   <p class="rp-legend">${LEGEND_MARKS}
     <span>${PAST_MARK}happened before</span><span>↑ ↓ select, ← the sender</span>${HELP}</p>
 </div>
 <div class="rp-side">${SIDE_PANELS}</div>`;
-
-/**
- * Sends a query to the server, and throws if it reports an error.
- * @template T
- * @param {object} query
- * @returns {Promise<T>}
- */
-const post = async (query) => {
-  const response = await fetch('/.lab/replay', { method: 'POST', body: JSON.stringify(query) });
-  const body = response.ok ? await response.json() : { error: await response.text() };
-  if (body.error) throw new Error(body.error);
-  return body;
-};
 
 /**
  * Returns the number of the step to select in a new run, or `undefined` for the last step.
@@ -83,19 +74,22 @@ const initialStep = (story) => {
 };
 
 class LabReplay extends HTMLElement {
-  /** @type {Story | undefined} */
+  /** It's `undefined` until the server has responded, and `null` if it has no run. @type {Story | null | undefined} */
   story;
+  /** Why the last request failed, or an empty string. */
+  problem = '';
+  /** @type {Tasks} */
+  tasks = new Tasks(this);
   /** The selected step's number, or 0 if there's none. */
   selectedNumber = 0;
   /** @type {Selected | undefined} */
   stepDetails;
   /** The ranges of step numbers that the reader has expanded. @type {[number, number][]} */
   unfolded = [];
-  /** These counters let a load or a save notice that a newer one has superseded it. */
+  /** Lets a load notice that a newer one has superseded it. */
   loadCount = 0;
-  saveCount = 0;
-  /** The end of the queue in `runTask`. @type {Promise<unknown>} */
-  lastTask = Promise.resolve();
+  /** The newest load. @type {Promise<void> | undefined} */
+  loading;
 
   connectedCallback() {
     patch(this, FRAME);
@@ -106,15 +100,16 @@ class LabReplay extends HTMLElement {
     });
     this.addEventListener('submit', (event) => {
       event.preventDefault();
-      this.reportErrors(this.rerun({ without: this.story?.head.replay?.without, save: this.field('save').value }));
+      this.reportErrors(this.tasks.keep(this.field('save').value));
     });
 
-    // The surrounding page fires these when there's a new trace, and when the learner saves a file.
-    addEventListener('lab-trace', () => this.reportErrors(this.loadNewRun()));
-    addEventListener('lab-saved', () => this.reportErrors(this.onSave()));
+    // The surrounding page fires these on a new trace, when the server stops or comes back, and on a save.
+    addEventListener('lab-trace', () => this.reportErrors(this.refresh()));
+    addEventListener('lab-connection', () => this.reportErrors(this.refresh()));
+    addEventListener('lab-saved', () => this.reportErrors(this.tasks.runNewCode()));
 
     new ResizeObserver(() => this.drawDiagram()).observe(this.panel('steps'));
-    this.reportErrors(this.loadNewRun());
+    this.reportErrors(this.refresh());
   }
 
   /** @param {string} name */
@@ -127,14 +122,34 @@ class LabReplay extends HTMLElement {
     return /** @type {HTMLInputElement} */ (find(this, `[name=${name}]`));
   }
 
-  /** @param {unknown} text */
-  showStatus(text) {
-    patch(this.panel('status'), html`${text}`);
+  drawStatus() {
+    const { activity, report, pending } = this.tasks;
+    patch(this.panel('status'), status({ story: this.story, problem: this.problem, activity, report }));
+    this.ariaBusy = pending > 0 ? 'true' : null;
+    // The numbers of the current choices will mean something else in the next run.
+    this.panel('offers').inert = pending > 0;
   }
 
   /** @param {Promise<unknown>} work */
   reportErrors(work) {
-    work.catch((error) => this.showStatus(error.message));
+    work.catch((error) => {
+      this.problem = error.message;
+      this.drawStatus();
+    });
+  }
+
+  /**
+   * Sends a query to the server.
+   * @template T
+   * @param {object} query
+   * @returns {Promise<T>}
+   */
+  async ask(query) {
+    /** @type {T} */
+    const body = await post(query);
+    this.problem = '';
+    this.drawStatus();
+    return body;
   }
 
   get shownSteps() {
@@ -145,28 +160,59 @@ class LabReplay extends HTMLElement {
     return this.shownSteps.find((step) => step.number === this.selectedNumber);
   }
 
-  loadNewRun() {
-    this.unfolded = [];
-    this.selectedNumber = 0;
-    return this.load();
+  /** Loads the server's run, unless the page already shows that version of it. */
+  async refresh() {
+    /** @type {Version | null} */
+    const version = await this.ask({ for: 'version' });
+    if (!version) {
+      this.story = null;
+      // The style sheet hides the rest of the run while this is empty.
+      patch(this.panel('top'), html``);
+      this.drawStatus();
+    } else if (!isSameVersion(version, this.story?.version)) {
+      await this.load();
+    }
   }
 
-  /** Fetches the story with the current filter and folds, and redraws the page. */
-  async load() {
-    const loadId = ++this.loadCount;
+  /**
+   * Fetches the story with the current filter and folds, and redraws the page. If a newer load supersedes this one,
+   * it waits for that.
+   * @returns {Promise<void>}
+   */
+  load() {
+    this.loading = this.loadStory(++this.loadCount);
+    return this.loading;
+  }
+
+  /**
+   * @param {number} loadId
+   * @returns {Promise<void>}
+   */
+  async loadStory(loadId) {
+    const only = this.field('only').value.trim();
     /** @type {Story} */
-    const story = await post({
+    const story = await this.ask({
       for: 'story',
-      only: this.field('only').value,
+      only,
       whole: this.field('whole').checked,
       unfolded: this.unfolded,
       most: MAX_SHOWN_STEPS,
     });
-    if (loadId !== this.loadCount) return;
+    if (loadId !== this.loadCount) return this.loading;
 
-    if (!this.story) this.showStatus('');
+    // The numbers of the selected and the unfolded steps mean nothing in another run.
+    if (story.version.run !== this.story?.version.run) {
+      this.selectedNumber = 0;
+      if (this.unfolded.length > 0) {
+        this.unfolded = [];
+        return this.load();
+      }
+    }
+
     this.story = story;
     this.drawOverview(story);
+    this.drawStatus();
+    this.panel('no-match').hidden = !only || this.shownSteps.length > 0;
 
     // If the step that we want is hidden, settle for the next one that's shown.
     const wanted = this.selectedNumber || initialStep(story) || Infinity;
@@ -183,7 +229,9 @@ class LabReplay extends HTMLElement {
     const { replay } = story.head;
     const lanes = lanesOf(story);
     this.style.setProperty('--lanes', String(lanes.length));
-    find(this, 'form').hidden = !replay?.can_keep || Boolean(replay.from);
+    // A test can only be trusted to catch the bug if its run fails on the current code.
+    const isFailing = Boolean(story.verdict) && !story.version.edits;
+    find(this, 'form').hidden = !replay?.can_keep || Boolean(replay.from) || !isFailing;
     patch(this.panel('top'), verdict(story));
     patch(this.panel('lanes'), html`${lanes.map((node) => html`<span>${node.name}</span>`)}`);
     patch(this.panel('chart'), story.chart ? chart(story.chart) : html``);
@@ -204,7 +252,10 @@ class LabReplay extends HTMLElement {
     const hadFocus = this.panel('scroll').contains(document.activeElement);
     patch(this.panel('steps'), steps(this.story, step, this.field('details').checked));
     this.drawDiagram();
-    if (!step) return;
+    if (!step) {
+      for (const name of ['step', 'source', 'state']) patch(this.panel(name), html``);
+      return;
+    }
 
     const row = find(this, '[aria-current=true]');
     row.scrollIntoView({ block });
@@ -213,20 +264,20 @@ class LabReplay extends HTMLElement {
   }
 
   /**
-   * Fills the side panels, unless the reader selects another step in the meantime.
+   * Fills the side panels, unless another step or another run has taken this one's place in the meantime.
    * @param {number} number
    */
   async loadStepDetails(number) {
     /** @type {Selected} */
-    const details = await post({ for: 'step', number });
-    if (number !== this.selectedNumber) return;
+    const details = await this.ask({ for: 'step', number });
+    if (number !== this.selectedNumber || details.version.run !== this.story?.version.run) return;
     this.stepDetails = details;
     patch(this.panel('state'), statePanel(details));
 
     const linesWithSource = [...details.step.lines, details.step.head].filter((line) => line.at);
     const output = linesWithSource.find((line) => ['ret', 'send'].includes(line.kind));
     const pointer = this.story?.opening.look_at.find((pointer) => pointer.number === number);
-    this.showSource(pointer?.location || ((output ?? linesWithSource[0])?.at ?? ''));
+    this.showSource(pointer?.location || details.location || ((output ?? linesWithSource[0])?.at ?? ''));
   }
 
   /**
@@ -267,93 +318,33 @@ class LabReplay extends HTMLElement {
   }
 
   /**
-   * Asks the server to run tests. It can only run one task at a time, so this waits for the previous one.
-   * @param {object} query
-   * @returns {Promise<TaskResult>}
-   */
-  runTask(query) {
-    /** @type {Promise<TaskResult>} */
-    const result = Promise.allSettled([this.lastTask]).then(() => post(query));
-    this.lastTask = result;
-    return result;
-  }
-
-  /**
-   * Repeats the failed run with a change, and shows the result.
-   * @param {Change} change
-   */
-  async rerun({ without, from, choices = [], save }, status = 'Running …') {
-    this.showStatus(status);
-    // Disable the current choices, because their numbers will mean something else in the new run.
-    this.panel('offers').inert = true;
-    try {
-      const result = await this.runTask({ for: 'run', without, from, choices, save });
-      if (result.has_run) await this.loadNewRun();
-      this.showStatus(result.has_run && !save ? '' : result.said);
-      return result;
-    } finally {
-      this.panel('offers').inert = false;
-      if (from) this.panel('offers').focus();
-    }
-  }
-
-  /** Reruns the failure on the learner's new code. */
-  async onSave() {
-    const saveId = ++this.saveCount;
-    await Promise.allSettled([this.lastTask]);
-    if (saveId !== this.saveCount) return;
-
-    const result = await this.rerun({}, 'You saved a file. Running the same faults on your new code …');
-    if (saveId !== this.saveCount || !result.has_run) return;
-
-    if (result.code === 0) {
-      await this.testWholeStage();
-    } else {
-      const suffix = this.story?.parting ? '' : ', and no step differs';
-      this.showStatus(`With your new code, the test still fails${suffix}.`);
-    }
-  }
-
-  /** Runs the rest of the tests. One passing run proves little, because changed code can dodge a fault by chance. */
-  async testWholeStage() {
-    const scope = this.story?.head.replay?.stage ? 'stage' : 'test suite';
-    this.showStatus(`This run passes now. Testing the whole ${scope} …`);
-
-    const result = await this.runTask({ for: 'stage' });
-    if (result.code === 0) {
-      this.showStatus(`This run passes now, and so does the ${scope}.`);
-    } else if (result.code === 1) {
-      const button = html`<button type="button" data-do="newest">Show its failure</button>`;
-      this.showStatus(html`This run passes now, but the ${scope} doesn't. ${button}`);
-    } else {
-      this.showStatus(result.said);
-    }
-  }
-
-  async showNewest() {
-    const result = await this.runTask({ for: 'newest' });
-    if (result.has_run) await this.loadNewRun();
-    this.showStatus(result.has_run ? '' : result.said);
-  }
-
-  /**
    * Handles every button on the page. A button's `data-` attributes say what it does.
    * @param {MouseEvent} event
    */
   async onClick(event) {
+    if (!this.story) return;
     const data = clicked(event, 'button, [data-step]')?.dataset ?? {};
-    const replay = this.story?.head.replay;
-    const choices = replay?.choices ?? [];
+    const change = changeOf(this.story);
 
     if (data.step) await this.select(Number(data.step));
     else if (data.from) await this.unfold(Number(data.from), Number(data.to));
     else if (data.at) this.showSource(data.at);
-    else if (data.without) await this.rerun({ without: Number(data.without) });
-    else if (data.choice) await this.rerun({ ...replay, choices: [...choices, Number(data.choice)] });
-    else if (data.do === 'undo') await this.rerun({ ...replay, choices: choices.slice(0, -1) });
-    else if (data.do === 'take-over') await this.rerun({ ...replay, from: this.selectedNumber });
-    else if (data.do === 'back') await this.rerun({});
-    else if (data.do === 'newest') await this.showNewest();
+    else if (data.without) await this.tasks.rerun({ without: Number(data.without) });
+    else if (data.choice) await this.steer({ ...change, choices: [...change.choices, Number(data.choice)] });
+    else if (data.do === 'undo') await this.steer({ ...change, choices: change.choices.slice(0, -1) });
+    else if (data.do === 'take-over') await this.steer({ ...change, from: this.selectedNumber });
+    else if (data.do === 'back') await this.tasks.rerun({});
+    else if (data.do === 'again') await this.tasks.runNewCode();
+    else if (data.do === 'newest') await this.tasks.showNewest();
+  }
+
+  /**
+   * Starts or continues a takeover, and moves the focus to the next choices.
+   * @param {import('./replay/types.js').Change} change
+   */
+  async steer(change) {
+    await this.tasks.rerun(change);
+    this.panel('offers').focus();
   }
 
   /**

@@ -40,16 +40,17 @@ export const stepPanel = ({ step }, location, canTakeOver) => html`<h2>Step ${st
  * @param {Selected} selected
  * @param {string} location A `file:line`, or an empty string if the step has none.
  */
-export const sourcePanel = ({ sources }, location) => {
+export const sourcePanel = ({ sources, version }, location) => {
   const [, file, lineNumber] = location.match(/^(.*):(\d+)$/) ?? [];
-  if (!sources[file]) return html`<h2>Source</h2><p>Your code doesn't send, answer or write anything in this step.</p>`;
+  if (!sources[file]) return html`<h2>Source</h2><p>This step has no line of code to show.</p>`;
 
   const lines = sources[file].split('\n').map((text, i) => {
     const isCurrent = i + 1 === Number(lineNumber);
     const isComment = text.trim().startsWith('//');
     return html`<div class="${isCurrent && 'rp-here'} ${isComment && 'rp-comment'}"><i>${i + 1}</i>${text}</div>`;
   });
-  return html`<h2>${location}</h2><div class="rp-code">${lines}</div>`;
+  const age = version.edits && ', as it was before your last edit';
+  return html`<h2>${location}${age}</h2><div class="rp-code">${lines}</div>`;
 };
 
 /**
@@ -95,14 +96,31 @@ export const statePanel = ({ step, nodes }) => {
 };
 
 /**
+ * Groups the offers by what they act on, and numbers them from 1. Two messages can have the same description, so a
+ * repeated verb starts a new group too.
+ * @param {import('./types.js').Offer[]} offers
+ */
+const groupOffers = (offers) => {
+  /** @type {{subject: string, numbers: Map<string, number>}[]} */
+  const groups = [];
+  for (const [i, { subject, deed }] of offers.entries()) {
+    const last = groups.at(-1);
+    if (last?.subject === subject && !last.numbers.has(deed)) last.numbers.set(deed, i + 1);
+    else groups.push({ subject, numbers: new Map([[deed, i + 1]]) });
+  }
+  return groups;
+};
+
+/**
  * Renders a button for each thing that can happen next, grouped by what it acts on, such as a message.
  * @param {import('./types.js').Story} story
  */
-export const offerPanel = ({ head: { offers = [], chosen = [] } }) => {
-  const subjects = [...new Set(offers.map((offer) => offer.subject))].map((subject) => {
-    const buttons = offers.map(
-      (offer, i) =>
-        offer.subject === subject && html`<button type="button" data-choice="${i + 1}">${offer.deed}</button> `,
+export const offerPanel = ({ version, head: { offers = [], chosen = [] } }) => {
+  // After an edit, a choice would run the new code, whose list can differ from this one.
+  const disabled = version.edits && 'disabled';
+  const subjects = groupOffers(offers).map(({ subject, numbers }) => {
+    const buttons = [...numbers].map(
+      ([deed, number]) => html`<button type="button" data-choice="${number}" ${disabled}>${deed}</button> `,
     );
     return html`<li>${subject}
     ${buttons}</li>`;

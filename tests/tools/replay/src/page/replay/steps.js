@@ -25,9 +25,10 @@ export const sentence = ({ text, lead, value }) =>
  */
 const partingNotice = ({ parting }, number) => {
   if (parting?.number !== number) return null;
-  if (!parting.other) return html`<div class="rp-parting">The earlier run failed here.</div>`;
+  if (!parting.other) return html`<div class="rp-parting">The earlier run ended here.</div>`;
 
-  const earlier = [parting.other.head, ...parting.other.lines].map((line) => line.text).join('; ');
+  const { head, changes, lines } = parting.other;
+  const earlier = [head.text, ...changes, ...lines.map((line) => line.text)].join('; ');
   return html`<div class="rp-parting">The two runs diverge here. In the earlier one: ${earlier}</div>`;
 };
 

@@ -48,9 +48,29 @@ export interface Chart {
   series: { group: string; name: string; values: number[] }[];
 }
 
+/** Identifies a run, and the learner's edits since it was made, if there are any. */
+export interface Version {
+  run: string;
+  edits: string | null;
+}
+
+/** Text for the status bar, which is only true of one version. */
+export interface Message {
+  version: Version | null;
+  text: unknown;
+}
+
+export interface Change {
+  without?: number | null;
+  from?: number | null;
+  choices?: number[];
+}
+
 export interface Story {
+  version: Version;
   head: Trace & {
     test?: string;
+    impossible_steps?: number;
     faults?: { t: number; text: string }[];
     chosen?: Offer[];
     offers?: Offer[];
@@ -87,14 +107,18 @@ export interface NodeState {
 
 /** The response to a `step` query. `sources` maps each path to the contents of that file. */
 export interface Selected {
+  version: Version;
+  location: string | null;
   step: Step;
   nodes: NodeState[];
   sources: Record<string, string>;
 }
 
-/** The result of running tests: the exit code, the output, and whether there's a new trace to load. */
+/** The result of running tests: the exit code, the output, and what has become of the trace. */
 export interface TaskResult {
   code: number | null;
   said: string;
   has_run: boolean;
+  is_same: boolean;
+  version: Version | null;
 }

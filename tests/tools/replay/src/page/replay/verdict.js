@@ -33,11 +33,20 @@ const fullTitle = ({ lab, title, test, replay }) => {
 
 /** @param {Story} story */
 const resultMessage = ({ head, verdict: violation }) => {
+  if (head.impossible_steps) {
+    return html`<b>Your code can't follow this path to its end</b> The bug may still be there.`;
+  }
   // A run that still offers choices hasn't ended yet.
   if (!violation) return html`<b>${head.offers ? 'No promise is broken so far' : 'This run passes'}</b>`;
 
   const buttons = violation.steps.slice(-MAX_STEP_BUTTONS).map(stepButton);
   return html`<b>${violation.invariant}</b> ${violation.message} ${buttons}`;
+};
+
+/** @param {Story} story */
+const resultClass = ({ head, verdict: violation }) => {
+  if (violation) return 'rp-broken';
+  return head.impossible_steps ? 'rp-stuck' : 'rp-holds';
 };
 
 /** @param {number} fault The fault's number, counting from 1. */
@@ -72,7 +81,7 @@ export const verdict = (story) => {
   const questions = replay?.questions ?? [];
   const askYourself = questions.length > 0 && html`<p class="rp-questions">Ask yourself: ${questions.join(' ')}</p>`;
 
-  return html`<div class="rp-verdict ${story.verdict ? 'rp-broken' : 'rp-holds'}" tabindex="0">
+  return html`<div class="rp-verdict ${resultClass(story)}" tabindex="0">
     <p class="rp-title">${fullTitle(story.head)}
       ${isChanged && html`<button type="button" data-do="back">Back to the failure</button>`}</p>
     <p class="rp-message">${resultMessage(story)}</p>
