@@ -30,6 +30,7 @@
     not_built: 'not built',
     unknown: 'UNKNOWN',
   };
+  const RECONNECT_DELAY_MS = 1000;
   const { esc } = TraceRun;
   /** @type {(root: ParentNode, selector: string) => HTMLElement} */
   const find = (root, selector) => /** @type {HTMLElement} */ (root.querySelector(selector));
@@ -301,6 +302,8 @@
     if (source) return;
 
     source = new EventSource(`/.lab/events/${initialEventId}`);
+    source.addEventListener('open', () => dispatchEvent(new Event('lab-connection')));
+    source.addEventListener('error', onDisconnected);
     source.addEventListener('results', (event) => showResults(JSON.parse(event.data)));
     source.addEventListener('reload', () => location.reload());
     source.addEventListener('problem', (event) => showBuildProblem(event.data));
@@ -310,6 +313,14 @@
         lastEventIds.set(subject, event.lastEventId);
       });
     }
+  }
+
+  /** The browser would retry by itself, but it gives up if the waiting page of a restarting `cargo lab` answers. */
+  function onDisconnected() {
+    source?.close();
+    source = null;
+    setTimeout(updateConnection, RECONNECT_DELAY_MS);
+    dispatchEvent(new Event('lab-connection'));
   }
 
   // Link each recorded run to the explorer, if its lab has scenes.

@@ -12,7 +12,7 @@
 use std::io::Write;
 use std::net::TcpStream;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use super::{Site, http};
 
@@ -26,7 +26,8 @@ pub struct Live {
 
 #[derive(Clone)]
 struct Event {
-    /// Counts up from 1, across all names.
+    /// Increases across all names. It's based on the time, so that a page that outlives its server
+    /// can't mistake the next server's events for ones that it has seen.
     id: u64,
     name: &'static str,
     data: String,
@@ -43,7 +44,9 @@ impl Live {
     /// Sends an event to every open page, replacing the previous one with this `name`.
     pub fn publish(&self, name: &'static str, data: &str) {
         let mut events = self.lock();
-        let id = events.iter().map(|event| event.id).max().unwrap_or(0) + 1;
+        let next = events.iter().map(|event| event.id).max().unwrap_or(0) + 1;
+        let now = UNIX_EPOCH.elapsed().unwrap_or_default();
+        let id = next.max(now.as_millis() as u64);
         events.retain(|event| event.name != name);
         events.push(Event {
             id,
