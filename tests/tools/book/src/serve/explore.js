@@ -2,7 +2,8 @@
 //
 // A run is identified by a scene and a path, which is the list of steps taken so far. Every choice posts the whole
 // path, and the server replies with the whole state. Both the scene and the path are kept in the URL, so the browser's
-// Back button undoes a step, and the URL links to the current state.
+// Back button undoes a step, and the URL links to the current state. If the learner's code can't take all the steps,
+// the path still keeps them, so that they run again once they fit.
 /** @import {Reply, Action, Frame} from './explore/snapshot.js' */
 import { Markup, clicked, element, find, html, patch } from '/assets/live/html.js';
 import { icon } from '/assets/live/icons.js';
@@ -78,9 +79,9 @@ class LabExplore extends HTMLElement {
   commands = {
     scene: () => this.send({ scene: this.select('scenes').value, path: [] }, 'pushState'),
     last: () => this.send({ from: 'last' }, 'pushState'),
-    back: () => this.position.path.length && this.goTo(this.position.path.length - 1),
+    back: () => this.takenSteps && this.goTo(this.takenSteps - 1),
     first: () => this.goTo(0),
-    again: () => this.send(this.position, 'replaceState'),
+    again: () => this.loadFromUrl(),
     save: () => this.send({ ...this.position, save: true }),
     link: () => this.copyLink(),
   };
@@ -116,6 +117,11 @@ class LabExplore extends HTMLElement {
       : this.send({ scene: params.get('scene') ?? '', path: params.getAll('step') });
   }
 
+  /** How many of the path's steps lead to the state that's shown. */
+  get takenSteps() {
+    return (this.frame ?? this.position).path.length;
+  }
+
   urlHash() {
     const { scene, path } = this.position;
     return `#${new URLSearchParams([['scene', scene], ...path.map((step) => ['step', step])])}`;
@@ -134,9 +140,12 @@ class LabExplore extends HTMLElement {
 
     // If the learner's code didn't return, there's no frame. Keep the path anyway, so that they can step back.
     const { frame } = reply;
-    const { scene = '', path } = frame ?? query;
+    const { scene = '' } = frame ?? query;
+    const path = frame ? [...frame.path, ...(query.path ?? []).slice(frame.path.length)] : query.path;
     if (path) this.position = { scene, path };
     if (historyMethod && path && location.hash !== this.urlHash()) history[historyMethod](null, '', this.urlHash());
+
+    if (query.save && !frame) reply.saved = { error: "the steps couldn't be run." };
 
     const hadFocus = this.contains(document.activeElement);
     this.frame = frame;
@@ -163,17 +172,17 @@ class LabExplore extends HTMLElement {
     );
     patch(this.section('time'), html`${waitButtons}`);
 
-    this.section('says').textContent = report.status(reply, path.length);
+    this.section('says').textContent = report.status(reply, this.takenSteps);
     patch(this.section('invariants'), report.invariants(frame));
     patch(this.section('alert'), report.alert(reply));
-    patch(this.section('notes'), report.notes(reply, this.lab));
+    patch(this.section('notes'), report.notes(reply, this.lab, path.length - this.takenSteps));
     patch(this.section('states'), html`${frame?.nodes.map(report.state)}`);
     patch(this.section('path'), report.path(path, frame));
 
     for (const name of ['back', 'first', 'save'])
-      find(this, `.le-row [data-do=${name}]`).ariaDisabled = String(!path.length);
+      find(this, `.le-row [data-do=${name}]`).ariaDisabled = String(!this.takenSteps);
     if (frame) this.showRun(frame);
-    Object.assign(this.dataset, { hash: frame?.hash ?? '', steps: path.length });
+    Object.assign(this.dataset, { hash: frame?.hash ?? '', steps: this.takenSteps });
   }
 
   /** Shows the run so far in the book's trace player. @param {Frame} frame */

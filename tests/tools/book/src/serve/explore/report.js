@@ -39,14 +39,21 @@ export const alert = ({ frame, ended, not_built: notBuilt, error }) => {
   return error ? html`<b>That didn't work:</b> ${error}` : html``;
 };
 
-/** Renders the remarks below the diagram. @type {(reply: Reply, lab: string) => Markup} */
-export const notes = ({ frame, saved, left_out: leftOut = [], output }, lab) => {
+/**
+ * Renders the remarks below the diagram. `untaken` is the number of the path's steps that come after the shown state.
+ * @type {(reply: Reply, lab: string, untaken: number) => Markup}
+ */
+export const notes = ({ frame, saved, left_out: leftOut = [], output }, lab, untaken) => {
   const overflow = leftOut.length - MAX_LEFT_OUT_ITEMS;
   const more = overflow > 0 && html`<li>and ${overflow} more</li>`;
   const candidates = [
     frame?.parted && [
-      html`The path ends after ${pluralize(frame.parted.after, 'step')}. `,
+      html`Your code gets stuck after ${pluralize(frame.parted.after, 'step')}. `,
       html`The next one, <code>${frame.parted.step}</code>, isn't possible: ${frame.parted.why}`,
+    ],
+    untaken > 0 && [
+      html`The path keeps ${pluralize(untaken, 'more step')} for when you run it again. `,
+      html`If you take another step, the browser's Back button brings this path back.`,
     ],
     saved?.error && html`Not saved: ${saved.error}`,
     saved?.name && [
@@ -92,8 +99,8 @@ export const state = (node) => {
 
 /** @type {(steps: string[], frame?: Frame) => Markup} */
 export const path = (steps, frame) =>
-  html`${steps.map(
-    (step, i) =>
-      html`<li><span>${frame?.said[i] ?? step}</span> <button type="button" data-to="${i + 1}"
- aria-label="Back to here: after step ${i + 1}">Back to here</button></li>`,
-  )}`;
+  html`${steps.map((step, i) => {
+    if (frame && i >= frame.path.length) return html`<li class="le-untaken">not taken: <code>${step}</code></li>`;
+    return html`<li><span>${frame?.said[i] ?? step}</span> <button type="button" data-to="${i + 1}"
+ aria-label="Back to here: after step ${i + 1}">Back to here</button></li>`;
+  })}`;
