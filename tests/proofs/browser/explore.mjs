@@ -6,6 +6,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { THEMES, accessible, check, done, finish, must, open as visit } from './harness.mjs';
+import { ASKS_FOR_MORE, FREES_ANY_LEASE, replayLock, replayPage, saveLock } from './learner.mjs';
 
 // A click may wait for a build on a busy machine.
 const PATIENCE = { timeout: 300_000 };
@@ -247,6 +248,8 @@ async function wrongCode() {
     await choose(page, /^client A/, 'lock job');
     await page.getByText("Your code doesn't compile.").waitFor(PATIENCE);
     must((await page.locator('.le-alert').textContent()).includes('table.rs'), 'no place');
+    await page.getByRole('button', { name: 'Save as a regression' }).click();
+    await page.getByText('Not saved:').waitFor();
     fs.writeFileSync(file, good);
     fs.utimesSync(file, atime, mtime);
     await page.locator('[data-do=again]').focus();
@@ -256,11 +259,87 @@ async function wrongCode() {
   });
 }
 
+// A's release arrives after its lease has expired and B has taken the lock. Returns the number of steps.
+async function releaseLate(page) {
+  const deliver = (route) => () => click(page, new RegExp(`from ${route}$`), 'Deliver');
+  const wait = () => page.getByRole('button', { name: 'Let 100 ms pass' }).click();
+  const moves = [
+    () => click(page, /^client A/, 'lock job'), deliver('client A to lock server'), deliver('lock server to client A'),
+    () => click(page, /^client A/, 'unlock job'), ...Array(11).fill(wait),
+    () => click(page, /^client B/, 'lock job'), deliver('client B to lock server'), deliver('client A to lock server'),
+  ];
+  for (const [i, move] of moves.entries()) {
+    await move();
+    await steps(page, i + 1);
+  }
+  return moves.length;
+}
+
+async function changedCode() {
+  saveLock(FREES_ANY_LEASE);
+  const page = await open('#scene=plain');
+  const button = (name) => page.getByRole('button', { name }).click();
+  await check('the menu for the next handler is wide enough for its choices', async () => {
+    const [width, needed] = await page.locator('.le-fate').evaluate((menu) => {
+      const shown = menu.offsetWidth;
+      menu.style.width = 'max-content';
+      return [shown, menu.offsetWidth];
+    });
+    must(width >= needed, `${width} of ${needed} pixels`);
+  });
+  await check('steps that new code cannot take are kept, and run again once they fit', async () => {
+    const length = await releaseLate(page), link = page.url();
+    for (const again of [() => button('Run again'), () => page.reload()]) {
+      saveLock(FREES_ANY_LEASE, ASKS_FOR_MORE);
+      await again();
+      await steps(page, 1);
+      must(page.url() === link && (await page.locator('.le-untaken').count()) === length - 1, 'the steps are lost');
+      await button('Save as a regression');
+      await page.getByText("Not saved: some of these steps aren't possible").waitFor();
+
+      await button('Let 100 ms pass');
+      await steps(page, 2);
+      await page.goBack();
+      await steps(page, 1);
+
+      saveLock(FREES_ANY_LEASE);
+      await button('Run again');
+      await steps(page, length);
+      await page.getByText('Ownership is broken:').waitFor();
+    }
+  });
+  await check('the replay of a saved path has lines and a takeover, and follows each save', async () => {
+    await button('Save as a regression');
+    replayLock(await page.locator('.le-notes b').textContent(), 1);
+    await page.goto(new URL('replay.html', given.url).href);
+    const { select, shows, lacks, press: pressButton } = await replayPage(page);
+    await shows('look', /table\.rs:\d+|release/);
+    await select('answers locked');
+    await shows('source', /\.rs:\d+/);
+    await pressButton('Take over here');
+    await shows('offers', 'Choose what happens next');
+    await pressButton('Back to the failure');
+    await shows('broken', 'Ownership');
+
+    saveLock(FREES_ANY_LEASE, ASKS_FOR_MORE);
+    await shows('stuck', "can't follow this path");
+    await lacks('status', /passes/);
+    saveLock(FREES_ANY_LEASE);
+    await shows('broken', 'Ownership');
+    saveLock();
+    await shows('holds', 'This run passes');
+    await shows('parting', 'The two runs diverge here');
+  });
+  await done(page);
+  saveLock();
+}
+
 await byKeyboard();
 await starts();
 await otherViews();
 await raft();
 await wrongCode();
+await changedCode();
 await check('a page of another site is refused', async () => {
   const answer = await fetch(new URL('.lab/explore/lock', given.url), { method: 'POST', headers: { Origin: 'http://book.example' }, body: '{}' });
   must(answer.status === 403, `${answer.status}`);

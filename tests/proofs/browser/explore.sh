@@ -27,3 +27,5 @@ server=$!
 url=$(address "$work/serve.log" "$server")
 node "$here/explore.mjs" --url "$url" --copy "$clone"
 node "$here/replay.mjs" --url "$url" --copy "$clone"
+node "$here/replay-edits.mjs" --url "$url" --copy "$clone"
+node "$here/replay-restart.mjs" --server "$lab_book" --out "$work/restarted" --copy "$clone"

@@ -25,6 +25,8 @@ await check('the failure opens in the browser, where a reader changes the run an
   await press('Take over here');
   await page.locator('.rp-offers').getByRole('button', { name: 'crash' }).first().waitFor();
   fs.writeFileSync('src/lib.rs', right);
+  await page.getByText('Your takeover now runs on your new code').waitFor();
+  await press('Back to the failure');
   await page.getByText('This run passes now, and so does the test suite').waitFor();
   must((await request(url, { headers: { Host: 'replay.example' } })).status === 421, 'another host is served');
   await done(page);

@@ -78,6 +78,7 @@ await check('without its fault the run passes, and the page marks where the two 
   await press('Switch off fault 1');
   await shows('holds', 'This run passes');
   await shows('parting', 'The two runs diverge here');
+  must(await page.getByLabel('Name of the test').isHidden(), 'a run that passes can be kept');
   await press('Back to the failure');
   await shows('broken', 'AllOrNothing');
 });
@@ -86,6 +87,7 @@ await check('a reader takes over, loses a message, and takes that back', async (
   await press('Take over here');
   await page.locator('.rp-offers').getByRole('button', { name: 'lose' }).first().click();
   await shows('steps', '(lost)');
+  must(!(await page.locator('.rp-top').textContent()).includes('rest of the run'), 'a fault is said to last for a run that goes on');
   await accessible(page, THEMES, 'lab-replay');
   await press('Undo');
   await page.getByRole('button', { name: 'Undo' }).waitFor({ state: 'detached' });
@@ -98,12 +100,28 @@ await check('a kept run is a test that fails in the same way', async () => {
   await shows('status', 'late_booking');
   says(lab('test', 'challenges', '--mine'), 1, 'late_booking', text.match(/AllOrNothing: .*(\n {4}.*)*/)[0].replace(/\n +/g, ' '));
 });
+await check("a name that's taken is rejected, without a flag that the learner never typed", async () => {
+  const mine = () => fs.readFileSync(path.join(copy, 'labs/challenges/tests/mine.rs'), 'utf8'), before = mine();
+  for (const name of ['allow_chance', 'late_booking']) {
+    await page.getByLabel('Name of the test').fill(name);
+    await press('Keep as a test');
+    await shows('status', `Not saved: the tests already use the name \`${name}\``);
+  }
+  must(mine() === before, 'the file has changed');
+});
+await check('the terminal does not keep a run that passes without its fault either', async () => {
+  const ran = lab('replay', '--without', '1', '--save', 'without_fault');
+  must(ran.status === 2 && ran.stderr.includes("wouldn't catch the bug"), `${ran.status}: ${ran.stderr}`);
+  await press('Back to the failure');
+  await shows('broken', 'AllOrNothing');
+});
 await check('after a save, the page tells of the compiler, then of the run and the stage', async () => {
   save(`${right}\nfn broken() -> u8 { "" }\n`);
   await shows('status', 'mismatched types');
   save(right);
   await shows('status', 'This run passes now, and so does the stage');
   await shows('parting', 'The two runs diverge here');
+  must(await page.getByLabel('Name of the test').isHidden(), 'a run that passes can be kept');
   says(lab('test', 'challenges', '--mine'), 0, 'late_booking');
 });
 await check('another site cannot start a replay', async () => {

@@ -83,8 +83,11 @@ fn a_run_that_is_taken_over_lists_a_cut_before_its_first_loss() {
             after: cut + 1,
             choices: Vec::new(),
         });
-        let facts = run(&scenario, JUDGE, &spec).trace.unwrap().facts;
-        let listed = facts.faults.iter().find(|it| it.cuts_links);
+        let trace = run(&scenario, JUDGE, &spec).trace.unwrap();
+        for fault in &trace.faults {
+            assert!(!fault.text.contains("rest of the run"), "{}", fault.text);
+        }
+        let listed = trace.facts.faults.iter().find(|it| it.cuts_links);
         without_loss += usize::from(listed.expect("the cut is listed").lost.is_empty());
     }
     assert!(without_loss > 0);
