@@ -24,8 +24,8 @@ const OPTIONS_HELP: &str = "takes --at STEP for all fields, --only TEXT for the 
     a value, --whole,\n  --without FAULT, --from STEP to take over, and --open for a diagram.\n";
 
 /// Reruns the test `name` by calling `run_test`, publishes its trace, and prints or saves the run.
-/// `stage` is `None` for one of the learner's own tests or saved paths. Returns `None` if there's no
-/// such test.
+/// `stage` is `None` for one of the learner's own tests or saved paths. Returns `None` if there's
+/// no such test.
 pub(super) fn rerun(
     workbook: &Workbook,
     lab: &Lab,
