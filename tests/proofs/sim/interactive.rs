@@ -5,8 +5,10 @@ use commit::Process;
 use election::{Bug, Raft};
 use lease::Lease;
 use sim::explore::{Budget, Scope};
+use sim::internal::Takeover;
 use sim::internal::explore::{Choice, explore, replay};
 use sim::internal::interactive::{AnyScene, Deed, Frame, InteractiveRun, Scene, Topic, retrace};
+use sim::internal::trace::Kind;
 use sim::ms;
 use stage::{OneHolder, OneLeader, OneOutcome, committers, lenders, voters};
 
@@ -178,6 +180,28 @@ fn time_passes_when_it_is_chosen_and_a_timer_waits_until_it_is_due() {
     assert!(after.offers.iter().any(|o| o.topic == Topic::Message));
     let path = vec!["wait 3ms".parse().expect("a choice")];
     assert_eq!(InteractiveRun::on(&scene, path).look(1).now, 3_000);
+}
+
+#[test]
+fn a_takeover_after_a_crash_can_run_the_timers_that_the_path_left_overdue() {
+    let play = |takeover| {
+        let mut scenario = lenders(false);
+        scenario.internal.detailed = true;
+        scenario.internal.takeover = takeover;
+        let scene = Scene::new("lending", scenario, OneHolder).timed(ms(10));
+        let path = ["wait 5000ms", "crash 0"].map(|step| step.parse().expect("a choice"));
+        InteractiveRun::on(&scene, path.into()).look(0).trace
+    };
+
+    // The first choice is to run on for 10 ms.
+    let trace = play(Some(Takeover {
+        after: play(None).events.len(),
+        choices: vec![1],
+    }));
+    assert_eq!(trace.violation, None);
+    assert_eq!(trace.chosen.len(), 1);
+    let fired = trace.events.iter().find(|event| event.k == Kind::Timer);
+    assert!(fired.expect("a timer fires").t >= 5_000_000);
 }
 
 #[test]

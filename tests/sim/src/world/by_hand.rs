@@ -278,7 +278,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 }
             }
             Action::Run(time) => {
+                // A saved path can let time pass without firing the timers that are due.
+                self.postpone_all(self.now());
                 self.core.net.release_all();
+
                 let until = self.now() + time;
                 self.run_until(until);
                 if !self.failed() {
