@@ -346,7 +346,7 @@ fn the_server_exits_when_stdin_is_closed() {
     let mut server = Server::start(&fixture, 0);
     let stream = server.send("GET /.lab/events HTTP/1.1\r\nHost: localhost");
     let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
-    assert!(lines.any(|line| line.starts_with("retry")));
+    assert!(lines.any(|line| line == ": alive"));
 
     drop(server.child.stdin.take());
     // A server that's still running would keep sending heartbeats.

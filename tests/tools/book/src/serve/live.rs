@@ -37,8 +37,6 @@ struct Event {
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
 /// An SSE comment, which browsers ignore.
 const HEARTBEAT: &str = ": alive\n\n";
-/// Tells the browser to reconnect after one second if the stream breaks.
-const RECONNECT_DELAY: &str = "retry: 1000\n\n";
 
 impl Live {
     /// Sends an event to every open page, replacing the previous one with this `name`.
@@ -97,7 +95,7 @@ pub fn stream(mut stream: &TcpStream, site: &Site, path: &str) {
         .unwrap_or(newest);
 
     // Of the older events, the page needs the ones that describe state, but not an old `reload`.
-    let mut opening = http::head(200, "text/event-stream", "") + RECONNECT_DELAY;
+    let mut opening = http::head(200, "text/event-stream", "") + HEARTBEAT;
     for event in site.live.lock().iter() {
         if event.id <= last_seen && matches!(event.name, "results" | "problem") {
             opening.push_str(&encode(event));
