@@ -48,12 +48,12 @@ export const notes = ({ frame, saved, left_out: leftOut = [], output }, lab, unt
   const more = overflow > 0 && html`<li>and ${overflow} more</li>`;
   const candidates = [
     frame?.parted && [
-      html`Your code gets stuck after ${pluralize(frame.parted.after, 'step')}. `,
+      html`The path gets stuck after ${pluralize(frame.parted.after, 'step')}. `,
       html`The next one, <code>${frame.parted.step}</code>, isn't possible: ${frame.parted.why}`,
     ],
     untaken > 0 && [
       html`The path keeps ${pluralize(untaken, 'more step')} for when you run it again. `,
-      html`If you take another step, the browser's Back button brings this path back.`,
+      html`A new step starts a different path, and the browser's Back button returns to this one.`,
     ],
     saved?.error && html`Not saved: ${saved.error}`,
     saved?.name && [
