@@ -318,6 +318,8 @@ async function changedCode() {
     await shows('source', /\.rs:\d+/);
     await pressButton('Take over here');
     await shows('offers', 'Choose what happens next');
+    await pressButton('10 ms');
+    await shows('offers', 'Undo “10 ms”');
     await pressButton('Back to the failure');
     await shows('broken', 'Ownership');
 

@@ -25,10 +25,10 @@ await checkReplay('a step opens at the line that changed a field', SLOW_REPLY, [
 
 await checkReplay('a filter without matches says so, and shows no step', SLOW_REPLY, [], async ({ page, part, shows, lacks }) => {
   for (const filter of ['zebra', 'giraffe']) {
-    await page.getByRole('searchbox').fill(filter);
+    await page.getByPlaceholder('Filter the steps').fill(filter);
     await part('no-match').waitFor();
     await lacks('side', /./);
-    await page.getByRole('searchbox').fill('');
+    await page.getByPlaceholder('Filter the steps').fill('');
     await shows('step', /Step \d/);
     must(await part('no-match').isHidden(), 'the notice stays');
   }

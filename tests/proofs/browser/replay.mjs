@@ -5,8 +5,8 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { THEMES, accessible, check, done, finish, must, open } from './harness.mjs';
+import { option } from './learner.mjs';
 
-const option = (name) => process.argv[process.argv.indexOf(name) + 1];
 const url = option('--url'), copy = option('--copy');
 const TEST = 'trip_desk_works_with_a_lossy_network', MARKUP = '<img src=x onerror=alert(1)>';
 const lab = (...words) => spawnSync(process.env.LAB_RUNNER, words, { cwd: copy, encoding: 'utf8' });

@@ -63,12 +63,8 @@ pub(super) fn play<N: Node>(
     let playback = run.playback(0);
     let mut frame = run.look(0);
     if let Some(name) = name {
-        let possible = frame
-            .parted
-            .as_ref()
-            .map_or(run.path().len(), |parted| parted.after);
         frame.trace.test = name.to_owned();
-        frame.trace.impossible_steps = Some(run.path().len() - possible);
+        frame.trace.is_path_stuck = Some(frame.parted.is_some());
     }
     if let (Some(name), Some(parted)) = (name, &frame.parted) {
         println!(

@@ -41,10 +41,10 @@ pub struct Trace {
     /// Which of the test's scripts and swarms made this run, starting at 1.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub part: usize,
-    /// For a path that was saved in the explorer, how many of its last steps weren't possible.
-    /// `test` is then the path's name.
+    /// For a path that was saved in the explorer, whether it ended at a step that wasn't possible.
+    /// `test` is then the path's name. It's `None` for any other run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub impossible_steps: Option<usize>,
+    pub is_path_stuck: Option<bool>,
     /// The run's faults, in the order they happened. Related ones are grouped, and a cut that lost
     /// no message is normally left out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

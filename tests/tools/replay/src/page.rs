@@ -27,7 +27,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use version::Version;
 
 /// The static files, as `(URL path, content type, contents)`.
-const FILES: [(&str, &str, &str); 9] = [
+const FILES: [(&str, &str, &str); 8] = [
     ("/.lab/replay.css", STYLE, include_str!("page/replay.css")),
     ("/.lab/replay.js", SCRIPT, include_str!("page/replay.js")),
     (
@@ -39,11 +39,6 @@ const FILES: [(&str, &str, &str); 9] = [
         "/.lab/replay/panels.js",
         SCRIPT,
         include_str!("page/replay/panels.js"),
-    ),
-    (
-        "/.lab/replay/server.js",
-        SCRIPT,
-        include_str!("page/replay/server.js"),
     ),
     (
         "/.lab/replay/status.js",
@@ -205,17 +200,14 @@ impl ReplayPage {
             }
             Some("run") => {
                 let change = serde_json::from_value(query).map_err(|err| err.to_string())?;
-                self.run_task(
-                    tests,
-                    &runs,
-                    Task::Again(runs.original_failure().file(), change),
-                )
+                let task = Task::Again(runs.original_failure().file(), change);
+                self.run_task(tests, &runs, task)
             }
             Some("stage") => self.run_task(tests, &runs, Task::All(run.trace())),
             Some("newest") => self.run_task(tests, &runs, Task::Newest),
             _ => Err(
                 "the page must ask for a version, a story, a step, a run, a stage or the \
-                      newest failure"
+                 newest failure"
                     .into(),
             ),
         }

@@ -22,6 +22,8 @@ use lab_debugger::{Run, Trace, TraceFile, name_of};
 
 const OPTIONS_HELP: &str = "takes --at STEP for all fields, --only TEXT for the steps that mention \
     a value, --whole,\n  --without FAULT, --from STEP to take over, and --open for a diagram.\n";
+const STUCK_PATH: &str =
+    "  your code can't follow this path to its end, so the bug may still be there\n";
 
 /// Reruns the test `name` by calling `run_test`, publishes its trace, and prints or saves the run.
 /// `stage` is `None` for one of the learner's own tests or saved paths. Returns `None` if there's
@@ -117,7 +119,7 @@ pub(super) fn rerun(
     match (&args.save, trace) {
         (Some(name), Some(file)) => own_tests::save_run(workbook, lab, stage, &file.trace, name)?,
         (_, Some(_)) if args.is_quiet => {}
-        (_, trace) => print(lab, trace, baseline, &result, args)?,
+        (_, trace) => print(lab, stage, trace, baseline, &result, args)?,
     }
     Ok(Some(result))
 }
@@ -167,6 +169,7 @@ fn record_changes(
 /// Prints the run, followed by its result or by what to try next.
 fn print(
     lab: &Lab,
+    stage: Option<&Stage>,
     trace: Option<TraceFile>,
     baseline: Option<TraceFile>,
     result: &TestResult,
@@ -196,11 +199,17 @@ fn print(
         _ => style::put(&screen::single_test(result)),
     }
 
+    let has_seed = head.as_ref().is_some_and(|head| head.seed.is_some());
+    let is_stuck = head
+        .as_ref()
+        .is_some_and(|head| head.is_path_stuck == Some(true));
     match result.verdict {
-        Verdict::Passed => print_wrapped(&paint(
-            Color::Green,
-            &success_message(lab, args, head.as_ref()),
-        )),
+        Verdict::Passed if is_stuck => print_wrapped(&paint(Color::Yellow, STUCK_PATH)),
+        // A saved path whose scene is gone passes without being played.
+        Verdict::Passed if stage.is_none() && head.is_none() => {}
+        Verdict::Passed => {
+            print_wrapped(&paint(Color::Green, &success_message(lab, args, has_seed)))
+        }
         Verdict::NotBuilt => {}
         _ if head.is_none() => style::put(NO_TRACE),
         _ => {}
@@ -208,14 +217,9 @@ fn print(
     Ok(())
 }
 
-fn success_message(lab: &Lab, args: &args::Replay, head: Option<&Trace>) -> String {
-    let has_seed = head.is_some_and(|head| head.seed.is_some());
-    let is_stuck = head.is_some_and(|head| head.impossible_steps > Some(0));
+fn success_message(lab: &Lab, args: &args::Replay, has_seed: bool) -> String {
     match args.without {
         Some(number) => format!("  without fault {number}, the run passes\n"),
-        None if is_stuck => {
-            "  your code can't follow this path to its end, so the bug may still be there\n".into()
-        }
         None if has_seed => format!(
             "  this run passes, but your change might only avoid the fault. Check with \
              `cargo lab test {}`\n",

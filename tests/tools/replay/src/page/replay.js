@@ -6,8 +6,7 @@
 import { clamp, clicked, find, html, patch } from '/assets/live/html.js';
 import { diagram, lanesOf, mark } from './replay/diagram.js';
 import { offerPanel, sourcePanel, statePanel, stepPanel } from './replay/panels.js';
-import { isSameVersion, post } from './replay/server.js';
-import { status } from './replay/status.js';
+import { isSameVersion, status } from './replay/status.js';
 import { steps } from './replay/steps.js';
 import { Tasks, changeOf } from './replay/tasks.js';
 import { chart, verdict } from './replay/verdict.js';
@@ -23,6 +22,10 @@ const MAX_UNFOLDED_STEPS = 50;
 const FIRST_LINE_OFFSET = 13;
 /** How far down the source panel the highlighted line appears, as a fraction of the panel's height. */
 const SOURCE_LINE_POSITION = 0.65;
+
+const NOT_RESPONDING =
+  "The server isn't responding, so this page may be out of date. Start it again in the terminal. " +
+  'If it gets the same address, the page will reconnect.';
 
 const LEGEND = {
   op: 'call',
@@ -60,6 +63,25 @@ const FRAME = html`<div class="rp-top"></div><div class="rp-status" role="status
     <span>${PAST_MARK}happened before</span><span>↑ ↓ select, ← the sender</span>${HELP}</p>
 </div>
 <div class="rp-side">${SIDE_PANELS}</div>`;
+
+/**
+ * Sends a query to the server, and throws an error for the reader if it fails.
+ * @template T
+ * @param {object} query
+ * @returns {Promise<T>}
+ */
+const post = async (query) => {
+  let body;
+  try {
+    const response = await fetch('/.lab/replay', { method: 'POST', body: JSON.stringify(query) });
+    body = response.ok ? await response.json() : { error: await response.text() };
+  } catch (cause) {
+    // While `cargo lab` is starting, its waiting page answers with HTML, which ends up here too.
+    throw new Error(NOT_RESPONDING, { cause });
+  }
+  if (body?.error) throw new Error(body.error);
+  return body;
+};
 
 /**
  * Returns the number of the step to select in a new run, or `undefined` for the last step.
@@ -139,7 +161,7 @@ class LabReplay extends HTMLElement {
   }
 
   /**
-   * Sends a query to the server.
+   * Sends a query. If it succeeds, any earlier problem is over.
    * @template T
    * @param {object} query
    * @returns {Promise<T>}
@@ -333,7 +355,7 @@ class LabReplay extends HTMLElement {
     else if (data.choice) await this.steer({ ...change, choices: [...change.choices, Number(data.choice)] });
     else if (data.do === 'undo') await this.steer({ ...change, choices: change.choices.slice(0, -1) });
     else if (data.do === 'take-over') await this.steer({ ...change, from: this.selectedNumber });
-    else if (data.do === 'back') await this.tasks.rerun({});
+    else if (data.do === 'back') await this.tasks.returnToFailure();
     else if (data.do === 'again') await this.tasks.runNewCode();
     else if (data.do === 'newest') await this.tasks.showNewest();
   }

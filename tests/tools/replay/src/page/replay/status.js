@@ -1,14 +1,17 @@
 // Renders the bar below the verdict. Nothing ever clears it: each message names the version of the run and the code
 // that it's about, and only appears while the page shows that version.
 import { html } from '/assets/live/html.js';
-import { isSameVersion } from './server.js';
 
 /** @typedef {import('./types.js').Message} Message */
 /** @typedef {import('./types.js').Story} Story */
+/** @typedef {import('./types.js').Version} Version */
 
 const NO_RUN = 'No failure has been recorded yet. After a test fails, press p in `cargo lab`.';
 const AGAIN_BUTTON = html`<button type="button" data-do="again">Run it again</button>`;
 const OUTDATED = html`This run is from before your last edit. ${AGAIN_BUTTON}`;
+
+/** @type {(a?: Version | null, b?: Version | null) => boolean} */
+export const isSameVersion = (a, b) => a?.run === b?.run && a?.edits === b?.edits;
 
 /**
  * @param {object} state

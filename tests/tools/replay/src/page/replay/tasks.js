@@ -83,7 +83,11 @@ export class Tasks {
    * @param {Change} change
    */
   rerun(change) {
-    return this.enqueueForShownRun((story) => this.repeat(story, change, Boolean(story.version.edits)));
+    return this.enqueueForShownRun((story) => this.repeat(story, change));
+  }
+
+  returnToFailure() {
+    return this.enqueue((story) => this.repeat(story, {}));
   }
 
   /**
@@ -154,11 +158,12 @@ export class Tasks {
   }
 
   /**
+   * Runs the original failure with `change`, and reports how the outcome compares with the run `before`.
    * @param {Story} before
    * @param {Change} change
    * @param {boolean} hasNewCode
    */
-  async repeat(before, change, hasNewCode) {
+  async repeat(before, change, hasNewCode = Boolean(before.version.edits)) {
     const activity = hasNewCode ? 'Running the same faults on your new code …' : 'Running …';
     const result = await this.run(before, activity, { for: 'run', ...change });
     if (!result.has_run) {
@@ -175,8 +180,9 @@ export class Tasks {
     if (change.from) {
       if (hasNewCode) this.report = { version, text: takeoverReport(before, after) };
     } else if (!change.without) {
-      if (result.code === 0) await this.testWholeStage(after);
-      else if (hasNewCode) this.report = { version, text: failureReport(before, result) };
+      // The terminal may have published a failure right after our run, so the exit code alone isn't enough.
+      if (result.code === 0 && !after.verdict) await this.testWholeStage(after);
+      if (result.code !== 0 && hasNewCode) this.report = { version, text: failureReport(before, result) };
     }
   }
 
@@ -186,7 +192,7 @@ export class Tasks {
    */
   async testWholeStage(story) {
     // A path from the explorer doesn't belong to a stage.
-    if (story.head.impossible_steps !== undefined) return;
+    if (story.head.is_path_stuck !== undefined) return;
 
     const scope = story.head.replay?.stage ? 'stage' : 'test suite';
     const result = await this.run(story, `This run passes now. Testing the whole ${scope} …`, { for: 'stage' });

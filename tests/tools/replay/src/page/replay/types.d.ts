@@ -70,7 +70,7 @@ export interface Story {
   version: Version;
   head: Trace & {
     test?: string;
-    impossible_steps?: number;
+    is_path_stuck?: boolean;
     faults?: { t: number; text: string }[];
     chosen?: Offer[];
     offers?: Offer[];

@@ -33,7 +33,7 @@ const fullTitle = ({ lab, title, test, replay }) => {
 
 /** @param {Story} story */
 const resultMessage = ({ head, verdict: violation }) => {
-  if (head.impossible_steps) {
+  if (head.is_path_stuck) {
     return html`<b>Your code can't follow this path to its end</b> The bug may still be there.`;
   }
   // A run that still offers choices hasn't ended yet.
@@ -46,7 +46,7 @@ const resultMessage = ({ head, verdict: violation }) => {
 /** @param {Story} story */
 const resultClass = ({ head, verdict: violation }) => {
   if (violation) return 'rp-broken';
-  return head.impossible_steps ? 'rp-stuck' : 'rp-holds';
+  return head.is_path_stuck ? 'rp-stuck' : 'rp-holds';
 };
 
 /** @param {number} fault The fault's number, counting from 1. */
