@@ -16,11 +16,12 @@ use std::net::TcpListener;
 /// The path and the content of a page's file.
 pub type File = (&'static str, &'static str);
 
-const SHARED: [File; 4] = [
+const SHARED: [File; 5] = [
     ("/panel/cards.js", include_str!("page/cards.js")),
     ("/panel/dom.js", include_str!("page/dom.js")),
     ("/panel/server.js", include_str!("page/server.js")),
     ("/panel/style.css", include_str!("page/style.css")),
+    ("/panel/watch.js", include_str!("page/watch.js")),
 ];
 /// The page runs only its own scripts, and no other page can put it into a frame.
 const POLICY: &str = "default-src 'self'; img-src data:; frame-ancestors 'none'";

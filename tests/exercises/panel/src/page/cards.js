@@ -6,7 +6,7 @@ import { call } from './server.js';
 /** @typedef {{ list: string, job: string, leads?: boolean }} Place `list` is a selector. */
 
 /** @type {Record<string, string>} */
-const DONE = { kill: 'was killed', pause: 'is paused', resume: 'is running again', restart: 'was restarted' };
+const DONE = { kill: 'was killed', pause: 'was paused', resume: 'was resumed', restart: 'was restarted' };
 
 /** @type {Map<string, HTMLElement>} */
 const cards = new Map();
@@ -41,6 +41,13 @@ async function act(name, button) {
   setText(find('#acted'), 'error' in result ? result.error : `${name} ${DONE[action]}.`);
 }
 
+/**
+ * Returns a process as it is once the page's server has stopped, which takes all the processes with it.
+ * @template {Process} P
+ * @param {P} process
+ */
+export const stoppedProcess = (process) => ({ ...process, state: /** @type {const} */ ('stopped'), pid: null });
+
 /** @template {Process} P @param {P[]} processes @param {(process: P) => Place} placeOf */
 export function drawProcesses(processes, placeOf) {
   for (const process of processes) {
@@ -55,6 +62,7 @@ export function drawProcesses(processes, placeOf) {
     pause.value = process.state === 'paused' ? 'resume' : 'pause';
     setText(pause, process.state === 'paused' ? 'Resume' : 'Pause');
     for (const button of [kill, pause]) setOff(button, !process.pid);
+    setOff(restart, process.state === 'stopped');
     for (const button of [kill, pause, restart])
       button.setAttribute('aria-label', `${button.textContent} ${process.name}`);
   }
@@ -66,12 +74,18 @@ export async function refreshOutput() {
   if ('text' in output) setText(find('#output pre'), output.text);
 }
 
-/** @param {{ sentence: string, verdict: string, reasons: string[] }} promise @param {string} status */
-export const promiseRow = ({ sentence, verdict, reasons }, status) =>
-  create(
+/**
+ * @param {{ sentence: string, verdict: string, reasons: string[] }} promise
+ * @param {string} status
+ * @param {boolean} isStale whether the checks have stopped. A broken promise stays broken anyway.
+ */
+export function promiseRow({ sentence, verdict, reasons }, status, isStale) {
+  const isOutOfDate = isStale && ['kept', 'late', 'overdue'].includes(verdict);
+  return create(
     'li',
-    { 'data-verdict': verdict },
+    { 'data-verdict': isOutOfDate ? 'stale' : verdict },
     create('b', {}, sentence),
-    create('span', {}, status),
+    create('span', {}, isOutOfDate ? `out of date (was: ${status})` : status),
     ...reasons.map((reason) => create('p', {}, reason)),
   );
+}
