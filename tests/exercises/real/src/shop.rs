@@ -9,7 +9,9 @@
 //! | `shop/wire.rs` | the shop's requests over HTTP, and their client |
 //! | `shop/buyers.rs`, `shop/audit.rs` | the buyers, and the check of the promises |
 //! | `shop/open.rs` | `cargo lab shop` |
-//! | `shop/panel.rs`, `shop/page/`, `shop/judge.rs` | its routes, its page, and its running check of the promises |
+//! | `shop/panel.rs`, `shop/page/` | its routes and its page |
+//! | `shop/guests.rs`, `shop/sale.rs` | the page's own orders, and its flash sale |
+//! | `shop/judge.rs`, `shop/verdict.rs` | its running check of the promises |
 //! | `shop/leader.rs` | finds the leader of the store |
 //! | `shop/exercise.rs` | `cargo lab real capstone`, with `options.rs`, `load.rs` and `faults.rs` |
 //! | `shop/systems.rs`, `shop/installed.rs` | chooses and starts the real systems |
@@ -19,6 +21,7 @@ mod audit;
 mod buyers;
 pub mod exercise;
 pub mod faults;
+mod guests;
 pub mod installed;
 mod judge;
 mod leader;
@@ -28,6 +31,8 @@ pub mod options;
 mod ours;
 mod panel;
 pub mod process;
+mod sale;
 pub mod supervisor;
 pub mod systems;
+mod verdict;
 mod wire;

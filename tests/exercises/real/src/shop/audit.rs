@@ -1,17 +1,22 @@
-//! Reads the balances, the log and the sales report, and checks the shop's promises against them and the buyers' answers.
+//! Reads the balances, the log and the sales report, so that the shop's promises can be checked
+//! against them and the buyers' answers.
 
 use super::buyers::Buyers;
-use services::promises::{self, Finding, Observed, Reading};
+use services::promises::{Observed, Reading};
 use services::shop::{Answer, Features, REPORT_KEY, Request, accounts};
 use services::{Bank, Record};
 
-/// Finds the breaches that no later event can repair. Buyers may be active. The error names the service that does not answer.
-pub async fn check(buyers: &Buyers, features: Features) -> Result<Vec<Finding>, String> {
-    Ok(promises::check(&observe(buyers, features, false).await?))
+/// The ledger passes each statement on to a bank, so its client can't tell which of them is down.
+const LEDGER: &str = "ledger or one of its banks";
+
+/// What `promises::check` needs to find the breaches that no later event can repair. Buyers may be
+/// active. The error names the service that does not answer.
+pub async fn observe_so_far(buyers: &Buyers) -> Result<Observed, String> {
+    observe(buyers, false).await
 }
 
-/// What [`promises::check`] needs to find also what is missing. No buyer may be active.
-pub async fn observe_settled(buyers: &Buyers, features: Features) -> Result<Observed, String> {
+/// What `promises::check` needs to find also what is missing. No buyer may be active.
+pub async fn observe_settled(buyers: &Buyers) -> Result<Observed, String> {
     for show in buyers.shows.iter() {
         let show = show.name.clone();
         match buyers.ask(&Request::Seats { show }).await {
@@ -20,7 +25,7 @@ pub async fn observe_settled(buyers: &Buyers, features: Features) -> Result<Obse
             Err(why) => return Err(format!("the shop does not answer: {why}")),
         }
     }
-    observe(buyers, features, true).await
+    observe(buyers, true).await
 }
 
 /// Reads the sales report, and keeps it if it has changed. A report that is replaced between two calls is never seen.
@@ -34,7 +39,7 @@ pub async fn note_report(buyers: &Buyers) -> Result<(), String> {
     Ok(())
 }
 
-async fn observe(buyers: &Buyers, features: Features, settled: bool) -> Result<Observed, String> {
+async fn observe(buyers: &Buyers, settled: bool) -> Result<Observed, String> {
     note_report(buyers).await?;
     let deposits = buyers.memory().deposits.clone();
     let mut reading = Reading {
@@ -43,7 +48,7 @@ async fn observe(buyers: &Buyers, features: Features, settled: bool) -> Result<O
         ..Reading::default()
     };
     let balances = buyers.ledger.balances(Bank::Buyers).await;
-    let balances = balances.map_err(silent("ledger"))?;
+    let balances = balances.map_err(silent(LEDGER))?;
     for (buyer, deposit) in deposits {
         let balance = |name: String| match balances.get(&name) {
             Some(balance) => Ok(*balance),
@@ -55,12 +60,12 @@ async fn observe(buyers: &Buyers, features: Features, settled: bool) -> Result<O
         reading.spent.insert(buyer, i64::from(deposit) - left);
     }
     let revenue = buyers.services.ledger.balance(&accounts::revenue()).await;
-    reading.revenue = revenue.map_err(silent("ledger"))?.unwrap_or_default();
+    reading.revenue = revenue.map_err(silent(LEDGER))?.unwrap_or_default();
     reading.log = whole_log(buyers).await.map_err(silent("log"))?;
     let reports = buyers.reports.lock().await.clone();
     Ok(Observed {
         shows: buyers.shows.to_vec(),
-        features,
+        features: Features::ALL,
         // Last, so that they explain everything in the reading.
         exchanges: buyers.memory().exchanges.clone(),
         reading,

@@ -1,15 +1,14 @@
 //! The buyers. They remember each request and its answer, which is what the audit judges.
 
-use super::adapters::{self, Addresses, Machine, Postgres};
+use super::adapters::{self, Addresses, Postgres};
 use super::wire::{Client, NoAnswer};
 use crate::locked::locked;
 use services::promises::Exchange;
-use services::shop::{Answer, Request, Show, Ticket, accounts, is_id};
-use services::{Account, Host, Services};
+use services::shop::{Answer, Request, Show, accounts};
+use services::{Account, Services};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
-use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 /// The money with which a buyer's wallet is opened.
@@ -19,11 +18,20 @@ pub const TRIES: u32 = 5;
 const PAUSE: Duration = Duration::from_millis(300);
 /// The time limit of the buyers' and the audit's own calls of the services.
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// The buyers of a flash sale, and the time between two of them. The sale lasts long enough for a person to kill a process.
-const CROWD: (u32, Duration) = (200, Duration::from_millis(50));
 
 /// An answer with the name of the process that gave it.
 pub type Heard = Result<(Answer, String), NoAnswer>;
+
+/// Why a reply is not the expected one, as a sentence for the page.
+pub fn unexpected(reply: Heard) -> String {
+    match reply {
+        Ok((Answer::Unknown, shop)) => format!("{shop} answered “unknown”."),
+        Ok((Answer::Busy, shop)) => format!("{shop} answered “busy”."),
+        Ok((Answer::Invalid(why), _)) | Err(NoAnswer::Panicked(why)) => why,
+        Ok((other, shop)) => format!("{shop} sent an unexpected response: {other:?}."),
+        Err(NoAnswer::Lost(why)) => format!("No shop answered ({why})."),
+    }
+}
 
 /// All buyers of one run. A clone shares their memory.
 #[derive(Clone)]
@@ -121,34 +129,6 @@ impl Buyers {
         self.ask(request).await
     }
 
-    /// Orders a ticket. A new buyer gets [`DEPOSIT`] first.
-    pub async fn buy(&self, ticket: Ticket) -> Heard {
-        // The shop refuses any other name, and the ledger could not have an account for it.
-        if is_id(&ticket.buyer) {
-            let enrolled = self.enroll(&ticket.buyer, DEPOSIT).await;
-            enrolled.map_err(NoAnswer::Lost)?;
-        }
-        self.order(&Request::Buy(ticket), TRIES).await
-    }
-
-    /// A crowd of new buyers wants random seats of this show, all within ten seconds. Returns when all have finished.
-    pub async fn flash_sale(&self, show: &Show) {
-        let (mut crowd, (count, gap)) = (JoinSet::new(), CROWD);
-        for _ in 0..count {
-            let buyer = format!("fan-{}", self.services.unique_id());
-            let ticket = Ticket {
-                order: buyer.clone(),
-                buyer,
-                show: show.name.clone(),
-                seat: (Machine.random() % u64::from(show.seats)) as u32,
-            };
-            let buyers = self.clone();
-            crowd.spawn(async move { buyers.buy(ticket).await });
-            sleep(gap).await;
-        }
-        crowd.join_all().await;
-    }
-
     /// Opens a buyer's wallet with `deposit`, and the account for the points, unless the buyer has them.
     pub async fn enroll(&self, buyer: &str, deposit: u32) -> Result<(), String> {
         if !self.memory().deposits.contains_key(buyer) {
@@ -169,7 +149,7 @@ impl Buyers {
         }
         let name = &account.name;
         Err(format!(
-            "the ledger does not answer, so the account {name} cannot be opened"
+            "the ledger or one of its banks does not answer, so the account {name} cannot be opened"
         ))
     }
 

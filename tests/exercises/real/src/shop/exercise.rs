@@ -217,7 +217,7 @@ impl Run<'_> {
         sleep(SETTLE).await;
         let (mut fewest, mut progress) = (usize::MAX, Instant::now());
         loop {
-            let observed = audit::observe_settled(buyers, Features::ALL).await;
+            let observed = audit::observe_settled(buyers).await;
             let late = progress.elapsed() > PATIENCE;
             match observed {
                 Ok(mut observed) => {

@@ -7,28 +7,14 @@
 use super::audit;
 use super::buyers::Buyers;
 use super::supervisor::{State, Supervisor};
+use super::verdict::{SWEEP_STAGE, Verdict};
 use crate::locked::locked;
 use serde::Serialize;
 use services::promises::{self, Finding};
-use services::shop::{Features, SETTLE};
+use services::shop::SETTLE;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
-
-/// How many breaches of one promise are quoted.
-const QUOTED: usize = 3;
-
-/// The result for one promise.
-#[derive(Clone, Serialize)]
-struct Verdict {
-    sentence: &'static str,
-    /// `unchecked`, `kept`, `overdue` or `broken`.
-    verdict: &'static str,
-    checked: u64,
-    /// What `checked` counts.
-    counts: &'static str,
-    breaches: usize,
-    reasons: Vec<String>,
-}
 
 /// What the checks have found.
 #[derive(Clone, Default, Serialize)]
@@ -37,12 +23,19 @@ pub struct Findings {
     promises: Vec<Verdict>,
     /// Whether that check also looked for what is missing.
     settled: bool,
+    /// The balance of the shop's account, as that check read it.
+    revenue: u64,
+    /// What each buyer had spent at that check.
+    #[serde(skip)]
+    pub spent: BTreeMap<String, i64>,
     /// Why the latest check did not come to its end.
     error: Option<String>,
 }
 
 /// Knows since when the shop is at rest, and has the latest findings.
 pub struct Judge {
+    /// The number of finished stages.
+    stages: u32,
     /// Each [`Activity`] has a clone.
     last_activity: Arc<Mutex<Instant>>,
     findings: Mutex<Findings>,
@@ -58,8 +51,9 @@ impl Drop for Activity {
 }
 
 impl Judge {
-    pub fn new() -> Judge {
+    pub fn new(stages: u32) -> Judge {
         Judge {
+            stages,
             last_activity: Arc::new(Mutex::new(Instant::now())),
             findings: Mutex::default(),
         }
@@ -80,16 +74,20 @@ impl Judge {
         Some(*locked(&self.last_activity)).filter(|last| !is_active && last.elapsed() >= SETTLE)
     }
 
-    /// Checks once a second. When a shop at rest has kept all promises, the checks wait for the next activity.
-    pub async fn run(&self, buyers: &Buyers, features: Features, supervisor: &Supervisor) -> ! {
+    /// Checks once a second. When a shop at rest has kept all promises, or has no background job
+    /// that could still catch up, the checks wait for the next activity.
+    pub async fn run(&self, buyers: &Buyers, supervisor: &Supervisor) -> ! {
+        let mut at_rest = None;
         loop {
             let processes = supervisor.processes();
             if processes.iter().any(|one| one.state != State::Running) {
                 drop(self.activity());
             }
+
             let last = self.findings();
-            if !last.settled || last.promises.iter().any(|one| one.breaches > 0) {
-                match self.check(buyers, features).await {
+            let has_breaches = last.promises.iter().any(|one| one.breaches > 0);
+            if !last.settled || (has_breaches && self.stages >= SWEEP_STAGE) {
+                match self.check(buyers, &mut at_rest).await {
                     Ok(findings) => *locked(&self.findings) = findings,
                     Err(why) => locked(&self.findings).error = Some(why),
                 }
@@ -98,38 +96,36 @@ impl Judge {
         }
     }
 
-    async fn check(&self, buyers: &Buyers, features: Features) -> Result<Findings, String> {
-        let so_far = audit::check(buyers, features).await?;
+    /// `at_rest` keeps the findings from the last time that the shop was at rest. Without them, any
+    /// new order would turn an overdue promise green.
+    async fn check(
+        &self,
+        buyers: &Buyers,
+        at_rest: &mut Option<Vec<Finding>>,
+    ) -> Result<Findings, String> {
+        let mut observed = audit::observe_so_far(buyers).await?;
+        let so_far = promises::check(&observed);
+
         let since = self.at_rest_since();
-        let observed = match since {
-            Some(_) => Some(audit::observe_settled(buyers, features).await?),
-            None => None,
-        };
-        let observed = observed.filter(|_| self.at_rest_since() == since);
-        let in_the_end = observed.map(|observed| promises::check(&observed));
-        let promises = so_far.iter().zip(in_the_end.as_ref().unwrap_or(&so_far));
+        if since.is_some() {
+            observed = audit::observe_settled(buyers).await?;
+        }
+        let settled = since.is_some() && self.at_rest_since() == since;
+        if settled {
+            *at_rest = Some(promises::check(&observed));
+        }
+
+        let promises = so_far
+            .iter()
+            .zip(at_rest.as_ref().unwrap_or(&so_far))
+            .map(|(so_far, at_rest)| Verdict::new(so_far, at_rest, settled, self.stages))
+            .collect();
         Ok(Findings {
-            promises: promises.map(verdict).collect(),
-            settled: in_the_end.is_some(),
+            promises,
+            settled,
+            revenue: observed.reading.revenue,
+            spent: observed.reading.spent,
             error: None,
         })
-    }
-}
-
-fn verdict((so_far, in_the_end): (&Finding, &Finding)) -> Verdict {
-    let (verdict, finding) = match () {
-        () if !so_far.breaches.is_empty() => ("broken", so_far),
-        () if !in_the_end.breaches.is_empty() => ("overdue", in_the_end),
-        () if in_the_end.checked == 0 => ("unchecked", in_the_end),
-        () => ("kept", in_the_end),
-    };
-    let reasons = finding.breaches.iter().take(QUOTED);
-    Verdict {
-        sentence: finding.promise.sentence,
-        verdict,
-        checked: finding.checked,
-        counts: finding.promise.counts,
-        breaches: finding.breaches.len(),
-        reasons: reasons.map(|breach| breach.text.clone()).collect(),
     }
 }

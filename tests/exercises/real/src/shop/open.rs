@@ -2,24 +2,24 @@
 
 use super::adapters::{self, Addresses};
 use super::buyers::Buyers;
+use super::guests::Guests;
 use super::judge::Judge;
 use super::ours::{PROGRAMS, SHOPS, STORES, Servers};
 use super::panel::{Panel, routes};
 use super::process::{self, Setup};
 use super::supervisor::Supervisor;
+use super::verdict::{LIST_STAGE, PUBLISH_STAGE, SWEEP_STAGE};
 use super::wire::Client;
 use crate::block_on::block_on;
 use crate::outcome::{Outcome, exit_code, fail};
 use services::shop::{Features, Show};
 use std::process::ExitCode;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 const USAGE: &str = "usage: real shop [--solution] [--stages N] [--mine LAB]… [--port N] [--open] \
                      [--greeting TEXT] [--functions TEXT] [--farewell TEXT] [--uncredited PROCESS]…";
 /// The capstone has this many stages.
 const STAGES: u32 = 6;
-/// The stage that brings the cached list of seats.
-const LIST_STAGE: u32 = 5;
 
 struct Options {
     solution: bool,
@@ -74,8 +74,8 @@ impl Options {
 
     fn features(&self) -> Features {
         Features {
-            sweep: self.stages >= 3,
-            publish: self.stages >= 4,
+            sweep: self.stages >= SWEEP_STAGE,
+            publish: self.stages >= PUBLISH_STAGE,
             shed: self.stages >= 6,
             register: self.stages >= 6,
         }
@@ -163,8 +163,9 @@ fn open(options: &Options) -> Result<(), Outcome> {
             buyers: buyers.or_else(fail)?,
             client,
             setup,
-            judge: Judge::new(),
-            notes: Default::default(),
+            judge: Judge::new(options.stages),
+            guests: Guests::default(),
+            sale: Mutex::default(),
         });
         let stop = node::shell::asked_to_stop()?;
         println!("{}", options.greeting.as_ref().unwrap_or(&panel.about));
@@ -172,7 +173,7 @@ fn open(options: &Options) -> Result<(), Outcome> {
         let listener = tokio::net::TcpListener::from_std(listener)?;
         tokio::select! {
             ended = axum::serve(listener, routes(&panel)).into_future() => Ok(ended?),
-            never = panel.judge.run(&panel.buyers, panel.setup.features, &supervisor) => never,
+            never = panel.judge.run(&panel.buyers, &supervisor) => never,
             () = stop => Ok(()),
         }
     })

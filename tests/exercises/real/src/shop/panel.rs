@@ -2,13 +2,15 @@
 //!
 //! A failure that belongs to the experiment, such as a shop that does not answer, has the status 200 and the field `error`.
 
-use super::buyers::{Buyers, DEPOSIT, Heard};
+use super::buyers::{Buyers, unexpected};
+use super::guests::{Guests, Wish};
 use super::judge::Judge;
 use super::leader;
 use super::ours::SHOPS;
 use super::process::{Setup, panic_in};
+use super::sale::Sale;
 use super::supervisor::{Action, Supervisor};
-use super::wire::{Client, NoAnswer};
+use super::wire::Client;
 use crate::locked::locked;
 use crate::outcome::Outcome;
 use axum::extract::{Path, State};
@@ -16,18 +18,19 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use services::shop::{Answer, Request, Seat, Ticket};
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use services::shop::{Answer, Request, Seat};
+use std::sync::{Arc, Mutex};
 
-const FILES: [panel::File; 8] = [
+const FILES: [panel::File; 10] = [
     ("/", include_str!("page/index.html")),
     ("/style.css", include_str!("page/style.css")),
     ("/api.js", include_str!("page/api.js")),
     ("/leader.js", include_str!("page/leader.js")),
     ("/main.js", include_str!("page/main.js")),
+    ("/orders.js", include_str!("page/orders.js")),
     ("/processes.js", include_str!("page/processes.js")),
     ("/promises.js", include_str!("page/promises.js")),
+    ("/sale.js", include_str!("page/sale.js")),
     ("/seats.js", include_str!("page/seats.js")),
 ];
 /// The longest name of a buyer, in characters.
@@ -48,21 +51,9 @@ pub struct Panel {
     pub client: Client,
     pub buyers: Buyers,
     pub judge: Judge,
-    pub notes: Mutex<Notes>,
-}
-
-/// What the panel remembers between requests.
-#[derive(Default)]
-pub struct Notes {
-    /// The name that was typed for each order. The shop knows only ids, because a name can be any text.
-    names: BTreeMap<String, String>,
-    selling: bool,
-}
-
-impl Panel {
-    fn notes(&self) -> MutexGuard<'_, Notes> {
-        locked(&self.notes)
-    }
+    pub guests: Guests,
+    /// The latest flash sale.
+    pub sale: Mutex<Option<Arc<Sale>>>,
 }
 
 /// All that the page's port serves.
@@ -73,7 +64,7 @@ pub fn routes(panel: &Arc<Panel>) -> Router {
         .route("/api/seats/{show}", get(seats))
         .route("/api/buy", post(buy))
         .route("/api/act", post(act))
-        .route("/api/sale", post(sale));
+        .route("/api/sale", post(start_sale));
     panel::with_files(routes.with_state(Arc::clone(panel)), &FILES)
 }
 
@@ -95,17 +86,24 @@ async fn state(State(panel): Shared) -> Json<Value> {
     let outputs = SHOPS.map(|name| panel.supervisor.whole_output(name));
     let mut panics: Vec<&str> = outputs.iter().filter_map(|one| panic_in(one)).collect();
     panics.dedup();
-    let notes = panel.notes();
+
+    let findings = panel.judge.findings();
+    // As pairs, because a name such as `constructor` is a bad key for an object in JavaScript.
+    let wallets = Vec::from_iter(panel.guests.wallets(&findings.spent));
+    let sale = locked(&panel.sale).as_ref().map(|sale| sale.counts());
     Json(json!({
+        "run": panel.setup.addresses.name,
         "about": panel.about,
         "functions": panel.functions,
         "shows": panel.setup.shows,
         "processes": processes,
         "leader": leader,
-        "panics": panics,
-        "findings": panel.judge.findings(),
+        "alerts": panics,
+        "findings": findings,
+        "wallets": wallets,
+        "orders": panel.guests.orders(),
         "tally": panel.buyers.tally(),
-        "selling": notes.selling,
+        "sale": sale,
     }))
 }
 
@@ -116,17 +114,6 @@ async fn output(State(panel): Shared) -> Json<Value> {
         text += &format!("--- {}\n{output}\n", status.name);
     }
     Json(json!({ "text": text }))
-}
-
-/// Why a reply is not the expected one, as a sentence for the page.
-fn unexpected(reply: Heard) -> String {
-    match reply {
-        Ok((Answer::Unknown, shop)) => format!("{shop} answered “unknown”."),
-        Ok((Answer::Busy, shop)) => format!("{shop} answered “busy”."),
-        Ok((Answer::Invalid(why), _)) | Err(NoAnswer::Panicked(why)) => why,
-        Ok((other, shop)) => format!("{shop} sent an unexpected response: {other:?}."),
-        Err(NoAnswer::Lost(why)) => format!("No shop answered ({why})."),
-    }
 }
 
 async fn seats(State(panel): Shared, Path(show): Path<String>) -> Json<Value> {
@@ -143,59 +130,33 @@ async fn seats(State(panel): Shared, Path(show): Path<String>) -> Json<Value> {
         Ok((Answer::Seats(seats), shop)) => (seats, shop),
         other => return error(unexpected(other)),
     };
-    let notes = panel.notes();
+    panel.guests.note_list(&seats);
     let seats = seats.iter().map(|seat| match seat {
         Seat::Free => json!({ "state": "free", "buyer": null }),
         Seat::Held => json!({ "state": "held", "buyer": null }),
-        Seat::Sold(order) => json!({ "state": "sold", "buyer": notes.names.get(order) }),
+        Seat::Sold(order) => json!({ "state": "sold", "buyer": panel.guests.name_on(order) }),
     });
     Json(json!({ "seats": seats.collect::<Value>(), "shop": shop }))
 }
 
-#[derive(Deserialize)]
-struct Wish {
-    buyer: String,
-    show: String,
-    seat: u32,
-}
-
+/// Starts an order. Its outcome becomes part of the state.
 async fn buy(State(panel): Shared, Json(wish): Json<Wish>) -> Json<Value> {
-    if !(1..=MAX_NAME).contains(&wish.buyer.chars().count()) {
+    if !(1..=MAX_NAME).contains(&wish.name.chars().count()) {
         return error(format!("A name needs 1 to {MAX_NAME} characters."));
     }
     let mut shows = panel.setup.shows.iter();
     if !shows.any(|show| show.name == wish.show && wish.seat < show.seats) {
         return error("There is no such seat.");
     }
-    let ticket = {
-        let names = &mut panel.notes().names;
-        let number = names.len() + 1;
-        let order = format!("page-{number}");
-        names.insert(order.clone(), wish.buyer);
-        Ticket {
-            order,
-            buyer: format!("guest-{number}"),
-            show: wish.show,
-            seat: wish.seat,
-        }
-    };
-    // In a task of its own, the order goes on when the page is closed.
-    let ordered = tokio::spawn(order(panel, ticket)).await;
-    ordered.unwrap_or_else(|why| error(why.to_string()))
-}
 
-async fn order(panel: Arc<Panel>, ticket: Ticket) -> Json<Value> {
-    let _activity = panel.judge.activity();
-    if panel.buyers.enroll(&ticket.buyer, DEPOSIT).await.is_err() {
-        return error(
-            "The ledger isn't responding, so you can't get a wallet. Nothing was ordered.",
-        );
+    if let Some(ticket) = panel.guests.place(wish) {
+        let activity = panel.judge.activity();
+        tokio::spawn(async move {
+            panel.guests.send(&panel.buyers, ticket).await;
+            drop(activity);
+        });
     }
-    match panel.buyers.buy(ticket).await {
-        Ok((Answer::Done, shop)) => Json(json!({ "sold": true, "shop": shop })),
-        Ok((Answer::Failed, shop)) => Json(json!({ "sold": false, "shop": shop })),
-        other => error(format!("The outcome is not known. {}", unexpected(other))),
-    }
+    Json(json!({}))
 }
 
 #[derive(Deserialize)]
@@ -215,28 +176,28 @@ async fn act(State(panel): Shared, Json(Act { name, action }): Json<Act>) -> Jso
 }
 
 #[derive(Deserialize)]
-struct Sale {
+struct NewSale {
     show: String,
 }
 
-async fn sale(State(panel): Shared, Json(Sale { show }): Json<Sale>) -> Json<Value> {
-    let Some(show) = panel
-        .setup
-        .shows
-        .iter()
-        .find(|one| one.name == show)
-        .cloned()
-    else {
+async fn start_sale(State(panel): Shared, Json(NewSale { show }): Json<NewSale>) -> Json<Value> {
+    let shows = &panel.setup.shows;
+    let Some(show) = shows.iter().find(|one| one.name == show).cloned() else {
         return error("There is no such show.");
     };
-    if std::mem::replace(&mut panel.notes().selling, true) {
+
+    let mut latest = locked(&panel.sale);
+    if latest.as_ref().is_some_and(|sale| sale.is_on()) {
         return error("A flash sale is running.");
     }
+    let sale = Arc::new(Sale::new());
+    *latest = Some(Arc::clone(&sale));
+
+    let buyers = panel.buyers.clone();
     let activity = panel.judge.activity();
     tokio::spawn(async move {
-        panel.buyers.flash_sale(&show).await;
+        sale.run(&buyers, &show).await;
         drop(activity);
-        panel.notes().selling = false;
     });
     Json(json!({}))
 }

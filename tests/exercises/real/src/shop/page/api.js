@@ -2,18 +2,37 @@
 import { call } from '/panel/server.js';
 
 /** @typedef {{ name: string, seats: number, price: number }} Show */
-/** @typedef {'starting' | 'running' | 'paused' | 'killed' | 'exited'} ProcessState */
+/** @typedef {'starting' | 'running' | 'paused' | 'killed' | 'exited' | 'stopped'} ProcessState */
 /** @typedef {{ name: string, port: number, state: ProcessState, pid: number | null, mine: boolean }} Process */
 /**
- * @typedef {{ sentence: string, verdict: 'unchecked' | 'kept' | 'overdue' | 'broken', checked: number, counts: string,
- *   breaches: number, reasons: string[] }} Verdict
+ * @typedef {{ sentence: string, verdict: 'off' | 'unchecked' | 'kept' | 'overdue' | 'broken', checked: number,
+ *   counts: string, breaches: number, reasons: string[] }} Verdict
  */
-/** @typedef {{ promises: Verdict[], settled: boolean, error: string | null }} Findings */
+/** @typedef {{ promises: Verdict[], settled: boolean, revenue: number, error: string | null }} Findings */
 /** @typedef {{ done: number, failed: number, open: number, busy: number }} Tally */
 /** @typedef {{ name: string, term: number }} Leader */
 /**
- * @typedef {{ about: string, functions: string[], shows: Show[], processes: Process[], leader: Leader | null,
- *   panics: string[], findings: Findings, tally: Tally, selling: boolean }} State
+ * @typedef {{ kind: 'unsent' | 'sending' | 'listed' } | { kind: 'open', reason: string }
+ *   | { kind: 'sold', shop: string } | { kind: 'rejected', shop: string, reason: string }} Outcome
+ */
+/** @typedef {{ name: string, ticket: { show: string, seat: number }, outcome: Outcome }} Order */
+/** @typedef {'waiting' | 'confirmed' | 'failed' | 'open' | 'no_wallet' | 'left'} Fate */
+/** @typedef {Partial<Record<Fate, number>>} Sale The number of buyers with each fate. */
+/**
+ * @typedef {object} State
+ * @property {string} run
+ * @property {string} about
+ * @property {string[]} alerts
+ * @property {string[]} functions
+ * @property {Show[]} shows
+ * @property {Process[]} processes
+ * @property {Leader | null} leader
+ * @property {Findings} findings
+ * @property {Tally} tally
+ * @property {Order[]} orders The one whose button was pressed most recently comes last.
+ * @property {[string, number][]} wallets The balance for each name that was typed on this page.
+ * @property {Sale | null} sale The latest flash sale.
+ * @property {boolean} [isStopped] Only the page sets this.
  */
 /**
  * @typedef {{ state: 'free' | 'held' | 'sold', buyer: string | null }} Seat
@@ -21,17 +40,14 @@ import { call } from '/panel/server.js';
  */
 /** @typedef {{ error: string }} Failure */
 
-/** @returns {Promise<State | Failure>} */
-export const state = () => call('state');
-
 /** @type {(show: string) => Promise<{ seats: Seat[], shop: string } | Failure>} */
 export const seats = (show) => call(`seats/${show}`);
 
-/** @type {(buyer: string, show: string, seat: number) => Promise<{ sold: boolean, shop: string } | Failure>} */
-export const buy = (buyer, show, seat) => call('buy', { buyer, show, seat });
+/** @type {(name: string, show: string, seat: number) => Promise<Partial<Failure>>} */
+export const buy = (name, show, seat) => call('buy', { name, show, seat });
 
-/** @type {(show: string) => Promise<object | Failure>} */
+/** @type {(show: string) => Promise<Partial<Failure>>} */
 export const startSale = (show) => call('sale', { show });
 
-/** @type {(name: string) => Promise<object | Failure>} */
+/** @type {(name: string) => Promise<Partial<Failure>>} */
 export const kill = (name) => call('act', { name, action: 'kill' });

@@ -8,11 +8,22 @@ const button = find('#kill-leader');
 /** @type {number | undefined} The term of the first leader that this page has seen. */
 let firstTerm;
 
+/** @param {api.Process} process one that isn't running */
+function remedy({ name, state }) {
+  if (state === 'starting') return `Wait for ${name}`;
+  return `${state === 'paused' ? 'Resume' : 'Restart'} ${name}`;
+}
+
 /** @param {api.State} state */
-function describe({ leader, processes }) {
+function describe({ leader, processes, isStopped }) {
+  if (isStopped) return 'The store has stopped.';
   const members = processes.filter(({ name }) => STORES.includes(name));
-  const down = members.filter(({ state }) => state !== 'running').map(({ name }) => name);
-  if (down.length > 1) return `The store has no majority, so the shop cannot sell. Restart ${down.join(' or ')}.`;
+  const down = members.filter(({ state }) => state !== 'running');
+  if (down.length > 1) {
+    const remedies = down.map((member) => remedy(member).toLowerCase()).join(', ');
+    const needed = down.length === members.length ? 'two' : 'one';
+    return `The store has no majority, so the shop cannot sell. Do ${needed} of these: ${remedies}.`;
+  }
   if (!leader) return 'The store has no leader. The shop cannot sell until a member wins an election.';
   const sentences = [];
   if (leader.term === firstTerm) {
@@ -21,7 +32,7 @@ function describe({ leader, processes }) {
     sentences.push(`The new leader is ${leader.name}, in term ${leader.term}.`);
     if (members[0].mine) sentences.push('Your own voting code (tasks 1.4 to 1.6) elected it.');
   }
-  if (down.length) sentences.push(`Restart ${down[0]}, and it catches up.`);
+  if (down.length) sentences.push(`${remedy(down[0])}, and it catches up.`);
   return sentences.join(' ');
 }
 
@@ -39,5 +50,5 @@ button.addEventListener('click', async () => {
   if (!name || isOff(button)) return;
   setOff(button, true);
   const result = await api.kill(name);
-  setText(find('#acted'), 'error' in result ? String(result.error) : `${name} was killed.`);
+  setText(find('#acted'), result.error ?? `${name} was killed.`);
 });

@@ -1,47 +1,42 @@
-// The flash sale, the buyers' counts, and the promises.
-import * as api from './api.js';
+// The promises, and how current their checks are.
 import { promiseRow } from '/panel/cards.js';
-import { create, find, isOff, setChildren, setOff, setText } from '/panel/dom.js';
-import { chosenShow } from './seats.js';
+import { find, setChildren, setText } from '/panel/dom.js';
+import { AUDITED_SERVERS, describeDown } from './processes.js';
 
-const sale = find('#sale');
-
-/** @param {api.Verdict} promise */
-function row({ sentence, verdict, checked, counts, breaches, reasons }) {
-  const count =
-    verdict === 'unchecked'
-      ? 'not checked yet'
-      : `${breaches ? `${breaches} ` : ''}${verdict} · ${counts} checked: ${checked}`;
-  return promiseRow({ sentence, verdict, reasons }, count);
+/**
+ * @param {import('./api.js').Verdict} promise
+ * @param {boolean} settled
+ */
+function statusOf({ verdict, checked, counts, breaches }, settled) {
+  const count = `${counts} checked: ${checked}`;
+  return {
+    off: 'not checked',
+    unchecked: 'not checked yet',
+    kept: `${settled ? 'kept' : 'kept so far'} · ${count}`,
+    overdue: `${breaches} overdue${settled ? '' : ' when the shop was last idle'} · ${count}`,
+    broken: `${breaches} broken · ${count}`,
+  }[verdict];
 }
 
-/** @param {api.State} state */
-export function drawPromises({ findings, tally, selling }) {
-  setOff(sale, selling);
-  setText(sale, selling ? 'The sale is on …' : 'Start a flash sale');
-  const counts = { confirmed: tally.done, failed: tally.failed, open: tally.open, '“busy”': tally.busy };
+/** @param {import('./api.js').State} state */
+function describeChecks({ findings, processes, isStopped }) {
+  if (findings.error) {
+    const down = isStopped ? '' : describeDown(processes, AUDITED_SERVERS);
+    return `These results are out of date, because ${findings.error}. ${down}`;
+  }
+  return findings.settled
+    ? 'The shop is idle, so we also check that it has caught up.'
+    : 'After six seconds with no orders and no process killed or paused, we check that the shop has caught up.';
+}
+
+/** @param {import('./api.js').State} state */
+export function drawPromises(state) {
+  const { promises, settled, error } = state.findings;
+  const isStale = error !== null;
   setChildren(
-    find('#tally'),
-    Object.entries(counts).map(([name, count]) =>
-      create('div', {}, create('dt', {}, name), create('dd', {}, String(count))),
-    ),
+    find('#promises'),
+    promises.map((promise) => promiseRow(promise, statusOf(promise, settled), isStale)),
   );
-  setChildren(find('#promises'), findings.promises.map(row));
-  const note = find('#audit');
-  note.classList.toggle('warning', findings.error !== null);
-  if (findings.error) setText(note, `The counts are out of date: ${findings.error}.`);
-  else
-    setText(
-      note,
-      findings.settled
-        ? 'The shop is idle, so we also check that it has caught up.'
-        : 'After six seconds with no orders and no process killed or paused, we check that the shop has caught up.',
-    );
+  find('#audit').classList.toggle('warning', isStale);
+  setText(find('#audit'), describeChecks(state));
 }
-
-sale.addEventListener('click', () => {
-  const show = chosenShow();
-  if (!show || isOff(sale)) return;
-  setOff(sale, true);
-  api.startSale(show.name);
-});

@@ -1,11 +1,11 @@
-// The seat map, and buying. Shows and seats are radio buttons, so the keyboard works as in any form.
+// The seat map. Shows and seats are radio buttons, so the keyboard works as in any form.
 import * as api from './api.js';
-import { create, find, isOff, setOff, setText } from '/panel/dom.js';
+import { create, find, setText } from '/panel/dom.js';
 
 /** As in `style.css`. */
 const PER_ROW = 12;
 const form = /** @type {HTMLFormElement} */ (find('#order'));
-const [map, button, result] = [find('#seats'), find('#buy'), find('#bought')];
+const map = find('#seats');
 const inputs = () => [...map.querySelectorAll('input')];
 
 /** @type {api.Show[]} */
@@ -14,14 +14,15 @@ let shows = [];
 let listed = [];
 
 /** @param {number} seat */
-const seatName = (seat) => String.fromCharCode(65 + Math.floor(seat / PER_ROW)) + ((seat % PER_ROW) + 1);
+export const seatName = (seat) => String.fromCharCode(65 + Math.floor(seat / PER_ROW)) + ((seat % PER_ROW) + 1);
 
 /** @param {string} name */
-const title = (name) => name[0].toUpperCase() + name.slice(1);
+export const title = (name) => name[0].toUpperCase() + name.slice(1);
 
 export const chosenShow = () => shows.find((show) => show.name === new FormData(form).get('show'));
 
-const chosenSeat = () => inputs().findIndex((input) => input.checked);
+/** Returns -1 if no seat is chosen. */
+export const chosenSeat = () => inputs().findIndex((input) => input.checked);
 
 /** @param {api.Show[]} all */
 export function drawShows(all) {
@@ -54,8 +55,6 @@ function drawSeats() {
     input.title = text;
     input.setAttribute('aria-label', text);
   });
-  const seat = chosenSeat();
-  setText(button, seat < 0 ? 'Buy a seat' : `Buy ${seatName(seat)} (${chosenShow()?.price} coins)`);
 }
 
 export async function refreshSeats() {
@@ -77,39 +76,7 @@ export async function refreshSeats() {
   drawSeats();
 }
 
-/**
- * @param {string} text
- * @param {'good' | 'warning' | ''} kind
- */
-function tell(text, kind) {
-  result.className = kind;
-  setText(result, text);
-}
-
-async function buy() {
-  const [show, seat] = [chosenShow(), chosenSeat()];
-  const buyer = /** @type {HTMLInputElement} */ (find('#buyer')).value.trim();
-  if (!show || isOff(button)) return;
-  if (seat < 0) {
-    tell('Choose a seat first.', 'warning');
-    return;
-  }
-  const ticket = `${seatName(seat)} for ${title(show.name)}`;
-  tell(`Ordering ${ticket} …`, '');
-  setOff(button, true);
-  const answer = await api.buy(buyer, show.name, seat);
-  setOff(button, false);
-  if ('error' in answer) tell(answer.error, 'warning');
-  else if (answer.sold) tell(`${answer.shop} sold ${ticket} to ${buyer}.`, 'good');
-  else tell(`${answer.shop} rejected the order of ${ticket}. ${buyer} was not charged.`, 'warning');
-}
-
-form.addEventListener('submit', (event) => {
-  event.preventDefault();
-  buy();
-});
 find('#shows').addEventListener('change', openShow);
-map.addEventListener('change', drawSeats);
 map.addEventListener('keydown', (event) => {
   const step = { ArrowUp: -PER_ROW, ArrowDown: PER_ROW }[event.key];
   if (!step) return;
