@@ -16,6 +16,7 @@ use shards::given::{Account, GROUPS, Group, OPENING, Op, Ret, SHARDS, ShardId, f
 use shards::raft;
 use shards::replica::Wire;
 use sim::{Checker, Draw, Event, Scenario, Step, Violation, ms};
+use std::cell::Cell;
 use std::num::NonZeroU32;
 use std::time::Duration;
 use support::promises::StrictlySerializable;
@@ -27,12 +28,20 @@ const OPERATOR: usize = 3;
 /// Under load, the auditor and the operator use one of this many turns.
 const SELDOM: u64 = 8;
 
-/// The owner of each shard, once the operator's last move has its answer.
-pub struct Shards([Group; SHARDS as usize]);
+/// What the operator knows about the shards.
+pub struct Shards {
+    /// The owner of each shard, once the last move has its answer.
+    owners: [Group; SHARDS as usize],
+    /// The shard whose move has no answer yet, and the group that it's leaving.
+    moving: Cell<Option<(ShardId, Group)>>,
+}
 
 impl Default for Shards {
     fn default() -> Self {
-        Shards(std::array::from_fn(|shard| first_owner(shard as ShardId)))
+        Shards {
+            owners: std::array::from_fn(|shard| first_owner(shard as ShardId)),
+            moving: Cell::new(None),
+        }
     }
 }
 
@@ -40,7 +49,7 @@ impl Shards {
     fn next_move(&mut self, order: &Order, number: u64) -> Result<Op, String> {
         let wanted = format!("a shard from 0 to {}", SHARDS - 1);
         let shard: ShardId = order.field(0, &wanted)?;
-        let owner = self.0.get_mut(shard as usize);
+        let owner = self.owners.get_mut(shard as usize);
         let owner = owner.ok_or(format!("Type {wanted}."))?;
         let name: String = order.field(1, "A, B or C")?;
         let is_named = |group: &Group| name.eq_ignore_ascii_case(&format!("{group:?}"));
@@ -48,7 +57,10 @@ impl Shards {
         if to == *owner {
             return Err(format!("Shard {shard} is already at {to:?}."));
         }
-        Ok(shift(number, shard, std::mem::replace(owner, to), to))
+
+        let from = std::mem::replace(owner, to);
+        self.moving.set(Some((shard, from)));
+        Ok(shift(number, shard, from, to))
     }
 }
 
@@ -116,7 +128,7 @@ impl Challenge for Shards {
             AUDITOR => Some(("Audit", Vec::new())),
             OPERATOR => {
                 let shard = draw.below(SHARDS.into()) as usize;
-                let to = self.0[shard] as usize + 1 + draw.again(1).below(2) as usize;
+                let to = self.owners[shard] as usize + 1 + draw.again(1).below(2) as usize;
                 let to = GROUPS[to % GROUPS.len()];
                 Some(("Move", vec![shard.to_string(), format!("{to:?}")]))
             }
@@ -130,11 +142,32 @@ impl Challenge for Shards {
         }
     }
 
+    fn caption(&self, client: usize) -> Option<String> {
+        if client != OPERATOR {
+            return None;
+        }
+
+        let locations: Vec<String> = (0..SHARDS)
+            .zip(self.owners)
+            .map(|(shard, owner)| match self.moving.get() {
+                Some((moving, from)) if moving == shard => {
+                    format!("{shard} moving from {from:?} to {owner:?}")
+                }
+                _ => format!("{shard} at {owner:?}"),
+            })
+            .collect();
+        Some(format!("Shards: {}", locations.join(", ")))
+    }
+
     fn describe(op: &Op) -> String {
         support::describe(op)
     }
 
     fn show(&self, op: &Op, ret: &Ret, lines: &mut Vec<String>) {
+        if matches!(op, Op::Move { .. }) {
+            self.moving.set(None);
+        }
+
         lines.push(match (op, ret) {
             (Op::Move { shard, to, .. }, Ret::Moved) => format!("shard {shard} is at {to:?}"),
             (_, Ret::Balances(all)) if all.len() > 2 => {
@@ -142,6 +175,7 @@ impl Challenge for Shards {
                 format!("{} accounts, total {sum}", all.len())
             }
             (_, Ret::Balances(both)) => format!("paid, balances now {both:?}"),
+            (Op::Add { .. }, Ret::Refused) => "refused: not enough money in the account".into(),
             _ => format!("{ret:?}"),
         });
     }

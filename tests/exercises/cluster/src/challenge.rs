@@ -55,6 +55,11 @@ pub trait Challenge: Default + 'static {
     /// Puts an answer into the lines of its client's card.
     fn show(&self, op: &OpOf<Self>, ret: &RetOf<Self>, lines: &mut Vec<String>);
 
+    /// What this client knows right now, as a line for its card.
+    fn caption(&self, _client: usize) -> Option<String> {
+        None
+    }
+
     /// An operation in the reason for a verdict.
     fn describe(op: &OpOf<Self>) -> String {
         format!("{op:?}")
@@ -251,6 +256,7 @@ fn describe<C: Challenge>() -> (About, Box<dyn Clients>) {
 pub(crate) trait Clients {
     fn operation(&mut self, order: &Order, number: u64) -> Result<Value, String>;
     fn load(&self, client: usize, turn: u64, draw: Draw) -> Option<(&'static str, Vec<String>)>;
+    fn caption(&self, client: usize) -> Option<String>;
     /// Shows an answer, and returns the nodes that it switches off forever.
     fn answered(&self, op: &Value, ret: &Value, lines: &mut Vec<String>) -> Vec<Addr>;
 }
@@ -262,6 +268,10 @@ impl<C: Challenge> Clients for (C, Scenario<C::Node>) {
 
     fn load(&self, client: usize, turn: u64, draw: Draw) -> Option<(&'static str, Vec<String>)> {
         self.0.load(client, turn, draw)
+    }
+
+    fn caption(&self, client: usize) -> Option<String> {
+        self.0.caption(client)
     }
 
     fn answered(&self, op: &Value, ret: &Value, lines: &mut Vec<String>) -> Vec<Addr> {

@@ -30,6 +30,8 @@ const QUICK_TRIES: usize = 100;
 pub struct Seat {
     /// Held during an operation.
     pub turn: Mutex<()>,
+    /// The number of orders that are waiting for `turn`, not counting the page's hidden polls.
+    pub queued: Cell<usize>,
     pub answered_by: Cell<Option<Addr>>,
     pub lines: RefCell<Vec<String>>,
     /// Says that the client retries, or why its last order was refused.
@@ -73,7 +75,11 @@ impl Cluster {
     /// says what was wrong.
     pub async fn perform(&self, order: Order) -> Option<Duration> {
         let (card, seat) = (&self.about.cards[order.client], &self.seats[order.client]);
+        let visible = usize::from(card.polls != Some(order.button.as_str()));
+        seat.queued.update(|queued| queued + visible);
         let _turn = seat.turn.lock().await;
+        seat.queued.update(|queued| queued - visible);
+
         let is_poll = card.reading_button() == Some(&order.button);
         let disturb = || {
             self.last_order

@@ -7,8 +7,9 @@ use node::{Addr, LocalTime, Node, OpId};
 use serde_json::{Value, json};
 use sim::call::Ret;
 use sim::internal::{Erased, Look};
-use sim::judge::Progress;
+use sim::judge::operations;
 use sim::{Call, Checker, Event, Retries, Scenario, SimTime, Step, Violation};
+use std::collections::BTreeSet;
 use std::sync::mpsc::Receiver;
 use tokio::sync::oneshot;
 
@@ -140,6 +141,8 @@ struct Collector<C: Challenge> {
     findings: Findings,
     /// The number of answers at the last audit.
     audited: u64,
+    /// The operations that have missed the time limit of Progress, by their first tries.
+    slow: BTreeSet<OpId>,
 }
 
 pub fn run<C: Challenge>(reports: Reports) {
@@ -169,6 +172,7 @@ pub fn run<C: Challenge>(reports: Reports) {
             ..Findings::default()
         },
         audited: 0,
+        slow: BTreeSet::new(),
     };
     for (order, (now, report)) in (0..).zip(reports) {
         collector.history.now = now;
@@ -176,14 +180,12 @@ pub fn run<C: Challenge>(reports: Reports) {
         if !collector.findings.has(Verdict::Broken)
             && let Err(violation) = collector.take(order, &report)
         {
-            collector.note(
-                if violation.unknown {
-                    Verdict::Undecided
-                } else {
-                    Verdict::Broken
-                },
-                &violation,
-            );
+            if violation.unknown {
+                collector.note(Verdict::Undecided, &violation);
+            } else {
+                collector.note(Verdict::Broken, &violation);
+                collector.findings.stop_checking();
+            }
         }
         if let Report::Audit { reply, .. } = report
             && reply.send(collector.findings.clone()).is_err()
@@ -281,17 +283,37 @@ impl<C: Challenge> Collector<C> {
         Ok(())
     }
 
+    /// An operation's time limit starts at its first try or at `calm`, whichever is later. Progress
+    /// is overdue while an operation that missed its limit has no answer, and late after that.
     fn check_progress(&mut self, calm: Option<SimTime>) {
-        let Some(calm) = calm else { return };
-        self.history.scenario.horizon = calm.since(SimTime::default());
-        self.history.scenario.quiet = C::PROGRESS;
-        let mut progress = Progress {
-            invariant: PROGRESS,
-            within: C::PROGRESS,
-        };
-        if let Err(violation) = progress.at_end(&self.history.end()) {
-            self.note(Verdict::Overdue, &violation);
+        if let Some(calm) = calm {
+            // Some of the checks at rest read the end of the faults from here.
+            self.history.scenario.horizon = calm.since(SimTime::default());
         }
+
+        let mut operations = operations(&self.history.calls, |ret| is_try_again(&json!(ret)));
+        for operation in &operations {
+            let end = operation.answer.map_or(self.history.now, |ret| ret.at);
+            if calm.is_some_and(|calm| end > operation.first.asked.max(calm) + C::PROGRESS) {
+                self.slow.insert(operation.id());
+            }
+        }
+        operations.retain(|operation| self.slow.contains(&operation.id()));
+
+        let waiting = operations.iter().find(|slow| slow.answer.is_none());
+        let (verdict, operation, outcome) = match (waiting, operations.last()) {
+            (Some(waiting), _) => (Verdict::Overdue, waiting, "still has no answer"),
+            (None, Some(last)) => (Verdict::Late, last, "got its answer"),
+            (None, None) => return,
+        };
+        let message = format!(
+            "{:?} was first asked at {}, and {outcome} after more than {:?} without a fault",
+            operation.op(),
+            operation.first.asked,
+            C::PROGRESS
+        );
+        let violation = Violation::new(PROGRESS, message).about([operation.id()]);
+        self.note(verdict, &violation);
     }
 
     /// At rest, no client waits, so Progress holds too.

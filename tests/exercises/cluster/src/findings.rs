@@ -24,6 +24,8 @@ pub struct Row {
     pub promise: Promise,
     pub name: &'static str,
     pub sentence: &'static str,
+    /// Whether the promise can only be found kept while the system is at rest.
+    pub needs_rest: bool,
     pub verdict: Verdict,
     /// The verdict in words.
     pub status: &'static str,
@@ -51,6 +53,7 @@ impl Row {
             promise,
             name,
             sentence,
+            needs_rest: matches!(promise, Promise::AtRest(..)),
             verdict: Verdict::Unchecked,
             status,
             reasons: Vec::new(),
@@ -88,6 +91,15 @@ impl Findings {
                 && is_tested_by(ret)
             {
                 row.promise = Promise::Always(name, sentence);
+            }
+        }
+    }
+
+    /// Withdraws every verdict but `Broken`, because the checks that gave them have stopped.
+    pub fn stop_checking(&mut self) {
+        for row in &mut self.rows {
+            if row.verdict != Verdict::Broken {
+                row.set(Verdict::Unchecked, Vec::new());
             }
         }
     }

@@ -114,13 +114,23 @@ fn state(cluster: &Cluster, (options, whose): (&Options, &str)) -> Value {
         let it = cluster.process(*node);
         json!({ "name": name, "state": it.state(), "pid": it.pid(), "port": it.ports.map(|it| it.clients), "is_given": is_given, "leads": leads })
     });
-    let seats = cluster.seats.iter().map(|it| json!({ "lines": it.lines, "status": it.status, "is_busy": it.turn.try_lock().is_err() }));
+    let seats = cluster.seats.iter().enumerate().map(|(client, seat)| {
+        let caption = cluster.clients.borrow().caption(client);
+        json!({
+            "lines": seat.lines,
+            "status": seat.status,
+            "queued": seat.queued,
+            "caption": caption,
+            "is_busy": seat.turn.try_lock().is_err(),
+        })
+    });
     let mut alerts = Vec::from_iter(cluster.exits.borrow().values().cloned());
     alerts.extend(
         (cluster.orders.get() >= MOST_ORDERS)
             .then(|| "The history is full. Start the command again.".into()),
     );
     json!({
+        "run": std::process::id().to_string(),
         "about": cluster.about,
         "whose": whose,
         "alerts": alerts,

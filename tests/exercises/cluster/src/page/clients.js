@@ -7,10 +7,16 @@ import { call } from '/panel/server.js';
  *   polls: string | null }} Card
  */
 /** @typedef {{ title: string, advice: string, nodes: Record<number, string>, cards: Card[] }} About */
-/** @typedef {{ lines: string[], status: string, is_busy: boolean }} Seat */
+/** @typedef {{ lines: string[], status: string, queued: number, caption: string | null, is_busy: boolean }} Seat */
 
 /** In milliseconds. */
 const POLL = 700;
+
+/** @param {number} queued */
+function describeQueue(queued) {
+  if (!queued) return '';
+  return queued === 1 ? '1 more request is waiting its turn.' : `${queued} more requests are waiting their turn.`;
+}
 
 class Client {
   polled = 0;
@@ -30,6 +36,7 @@ class Client {
     this.node.selectedIndex = index % card.nodes.length;
     this.lines = create('ul', { tabindex: '0', 'aria-label': `Answers to ${card.name}` });
     this.status = create('span', { class: 'note warning', role: 'status' });
+    this.caption = create('p', { class: 'caption' });
     const fields = create(
       'div',
       { class: 'fields' },
@@ -42,6 +49,7 @@ class Client {
       { class: 'client', 'aria-label': card.name },
       create('h3', {}, card.name),
       this.status,
+      this.caption,
       this.lines,
       fields,
     );
@@ -75,7 +83,8 @@ class Client {
       seat.lines.map((it) => create('li', {}, it)),
     );
     if (follows) lines.scrollTop = lines.scrollHeight;
-    setText(this.status, this.refusal || seat.status);
+    setText(this.status, `${this.refusal || seat.status} ${describeQueue(seat.queued)}`.trim());
+    setText(this.caption, seat.caption ?? '');
     if (!this.card.polls || seat.is_busy || Date.now() - this.polled < POLL) return;
     this.polled = Date.now();
     this.order(this.card.polls);

@@ -1,14 +1,19 @@
 // Asks `page.rs` for the state again and again, and draws it.
-import { drawProcesses, promiseRow, refreshOutput } from '/panel/cards.js';
+import { drawProcesses, promiseRow, refreshOutput, stoppedProcess } from '/panel/cards.js';
 import { create, find, setChildren, setOff, setText } from '/panel/dom.js';
 import { call, repeat } from '/panel/server.js';
+import { watchState } from '/panel/watch.js';
 import { drawClients } from './clients.js';
 
-/** @typedef {{ name: string, sentence: string, verdict: string, status: string, reasons: string[] }} Row */
+/**
+ * @typedef {{ name: string, sentence: string, needs_rest: boolean, verdict: string, status: string,
+ *   reasons: string[] }} Row
+ */
 /**
  * @typedef {object} State
  * @property {import('./clients.js').About} about
  * @property {import('./clients.js').Seat[]} seats
+ * @property {string} run
  * @property {string} whose
  * @property {string[]} alerts
  * @property {(import('/panel/cards.js').Process & { is_given: boolean, leads: boolean })[]} processes
@@ -17,9 +22,8 @@ import { drawClients } from './clients.js';
  * @property {boolean} has_load
  * @property {boolean} is_measuring
  * @property {[string, [string, number][]][]} figures
+ * @property {boolean} [isStopped] Only the page sets this.
  */
-
-let title = '';
 
 /** @param {HTMLElement} button @param {string} path @param {(wasPressed: boolean) => object} body */
 function sends(button, path, body = () => ({})) {
@@ -45,30 +49,40 @@ function drawLinks({ about, links }) {
   }
 }
 
-/** @param {State['findings']} findings */
-function drawPromises({ rows, answers, is_settled: isSettled }) {
-  setChildren(
-    find('#promises'),
-    rows.map((it) => promiseRow({ ...it, sentence: `${it.name}: ${it.sentence}` }, it.status)),
-  );
-  const rest = isSettled
+/** @param {State} state */
+function describeChecks({ findings, isStopped }) {
+  if (findings.rows.some((row) => row.verdict === 'broken')) return 'Checking stopped at the first wrong answer.';
+  if (isStopped) return 'Checking stopped with the processes.';
+  return findings.is_settled
     ? 'The system is idle, so its final state is checked too.'
     : 'The final state is checked after a few seconds with no requests or faults.';
-  const progress = rows.some((it) => it.verdict === 'broken') ? 'Checking stopped at the first wrong answer.' : rest;
-  setText(find('#audit'), `Answers checked: ${answers}. ${progress}`);
 }
 
-async function refresh() {
-  /** @type {State | { error: string }} */
-  const state = await call('state');
-  setChildren(
-    find('#alerts'),
-    ('error' in state ? [state.error] : state.alerts).map((text) => create('p', {}, text)),
-  );
-  if ('error' in state) return;
-  // Another challenge has taken this port.
-  if ((title ||= state.about.title) !== state.about.title) return location.reload();
-  setText(find('h1'), title);
+/** @param {State} state */
+function drawPromises(state) {
+  const { findings, isStopped = false } = state;
+  const rows = findings.rows.map((row) => {
+    const isFromEarlierRest = row.needs_rest && row.verdict === 'kept' && !findings.is_settled;
+    const status = isFromEarlierRest ? 'kept when the system was last idle' : row.status;
+    return promiseRow({ ...row, sentence: `${row.name}: ${row.sentence}` }, status, isStopped);
+  });
+  setChildren(find('#promises'), rows);
+  setText(find('#audit'), `Answers checked: ${findings.answers}. ${describeChecks(state)}`);
+}
+
+/** @type {(last: State) => State} */
+const stopped = (last) => ({
+  ...last,
+  isStopped: true,
+  processes: last.processes.map((process) => ({ ...stoppedProcess(process), leads: false })),
+  // A busy client doesn't poll.
+  seats: last.seats.map((seat) => ({ ...seat, status: '', queued: 0, caption: null, is_busy: true })),
+  has_load: false,
+});
+
+/** @param {State} state */
+function draw(state) {
+  setText(find('h1'), state.about.title);
   setText(find('#about'), state.about.advice);
   drawClients(state.about, state.seats);
   drawProcesses(state.processes, ({ leads, is_given: isGiven }) => ({
@@ -77,7 +91,7 @@ async function refresh() {
     leads,
   }));
   drawLinks(state);
-  drawPromises(state.findings);
+  drawPromises(state);
   find('#load').ariaPressed = String(state.has_load);
   setOff(find('#measure'), state.is_measuring);
   setChildren(
@@ -98,5 +112,5 @@ async function refresh() {
 sends(find('#load'), 'load', (wasPressed) => ({ is_on: !wasPressed }));
 sends(find('#measure'), 'measure');
 sends(find('#heal'), 'heal');
-repeat(refresh, 200);
+watchState(draw, stopped, 200);
 repeat(refreshOutput, 500);
