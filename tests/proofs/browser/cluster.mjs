@@ -81,6 +81,14 @@ await check('after load and a measurement, the promises for the end are checked'
   await page.getByText('The system is idle').waitFor();
   must((await page.locator('#promises :is([data-verdict=kept], [data-verdict=late])').count()) === 7, await page.locator('#promises').innerText());
 });
+await check('during a fault, the promises for the end say that their results are from an earlier rest', async () => {
+  await press('Pause phone 2');
+  await page.getByText('The final state is checked after').waitFor();
+  const { rows } = JSON.parse((await request(`${url}api/state`)).text).findings;
+  const kept = rows.filter((row) => row.needs_rest && row.verdict === 'kept');
+  must((await page.getByText('kept when the system was last idle').count()) === kept.length, await page.locator('#promises').innerText());
+  await press('End all faults');
+});
 await done(page);
 await check('another site is refused, and so is a wrong order', async () => {
   for (const headers of [{ Host: 'chat.example' }, { Origin: 'http://chat.example' }]) {

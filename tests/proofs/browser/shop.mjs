@@ -1,63 +1,19 @@
 // The page of `cargo lab shop`, on real processes.   node shop.mjs --program PATH [--pictures FOLDER]
 // PATH is the program `real`, built with the reference shop and with the skeleton.
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { createRequire } from 'node:module';
 import os from 'node:os';
 import path from 'node:path';
-import readline from 'node:readline';
-import { parseArgs } from 'node:util';
 import { check, done, finish, must, open } from './harness.mjs';
+import { press, state } from './panel.mjs';
 import { request, statusOf, until } from './programs.mjs';
+import { buy, options, order, saleEnds, start, startSale } from './shop-driver.mjs';
 
-const { values: options } = parseArgs({ options: { program: { type: 'string' }, pictures: { type: 'string' } } });
 const axe = fs.readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const NAME = '<img src=x onerror=alert(1)> Zoë & "Al"';
-const shops = [];
-process.on('exit', () => shops.forEach((shop) => shop.child.kill('SIGKILL')));
 
-// The shop gets a process group of its own, as in a terminal, and an empty temporary folder.
-async function start(...words) {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shop-check-'));
-  const child = spawn(options.program, ['shop', '--port', '0', ...words], { detached: true, stdio: ['ignore', 'pipe', 'inherit'], env: { ...process.env, TMPDIR: folder } });
-  const shop = { child, folder, ended: once(child, 'exit'), said: '' };
-  shops.push(shop);
-  const lines = readline.createInterface({ input: child.stdout }).on('line', (line) => { shop.said += `${line}\n`; });
-  let closed = false;
-  lines.on('close', () => { closed = true; });
-  while (!closed && !shop.said.includes('Ctrl-C')) await new Promise((resume) => { setTimeout(resume, 100); });
-  shop.url = /http:\S+/.exec(shop.said)?.[0];
-  must(shop.url, `the shop has not started: ${shop.said}`);
-  return shop;
-}
-
-const state = async (shop) => JSON.parse((await request(`${shop.url}api/state`)).text);
 const processOf = async (shop, name) => (await state(shop)).processes.find((one) => one.name === name);
-
-async function press(page, action, name, then) {
-  await page.getByRole('button', { name: `${action} ${name}`, exact: true }).click();
-  await page.locator(`[data-name="${name}"][data-state="${then}"]`).waitFor();
-}
-
-// Orders the chosen seat with the keyboard, and returns what the page says of it.
-async function order(page) {
-  await page.locator('#bought').evaluate((result) => result.replaceChildren());
-  await page.locator('#buyer').press('Enter');
-  return page.locator('#bought:is(.good, .warning):not(:empty)').textContent();
-}
-
-// On a busy machine the shop may answer "unknown", which is its right. A buyer then takes the next seat.
-let nextSeat = 0;
-async function buy(page) {
-  let said = '';
-  await until('a seat is sold', async () => {
-    await page.locator('#seats input').nth(nextSeat++ % 120).check();
-    said = await order(page);
-    return /^shop-\d sold /.test(said);
-  });
-  return said;
-}
 
 async function accessible(page) {
   await page.evaluate(axe);
@@ -85,16 +41,18 @@ await check('the page shows 13 running processes and 120 free seats', async () =
   await until('all are drawn', async () => (await page.locator('[data-state="running"]').count()) === 13 && (await page.locator('input[data-seat="free"]').count()) === 120);
 });
 
-await check('a seat is sold once, and the name of its buyer stays text', async () => {
+await check('a seat is sold once, a rejection says who has it, and the name of its buyer stays text', async () => {
   await page.getByLabel('Your name').fill(NAME);
-  const said = await buy(page);
+  const said = await buy(shop, page);
   must(said.endsWith(`to ${NAME}.`), said);
   const label = await page.locator('input:checked[data-seat="yours"]').getAttribute('aria-label');
   must(label.endsWith(`sold to ${NAME}`), label);
   must(!(await page.locator('img').count()), 'the name has become an element');
+  await page.locator('#buy[aria-disabled="true"]', { hasText: 'is yours' }).waitFor();
+  await page.getByLabel('Your name').fill('Bob');
   let again = '';
-  await until('the second order has an outcome', async () => /^shop-\d (sold|rejected) /.test(again = await order(page)));
-  must(again.includes('rejected the order'), again);
+  await until('the second order has an outcome with a reason', async () => !/not known|didn't say|nothing was ordered/.test(again = await order(shop, page)));
+  must(again.includes("rejected Bob's order") && again.endsWith(`The seat is sold to ${NAME}.`), again);
   await page.getByLabel('Your name').fill('Ada');
 });
 
@@ -109,10 +67,10 @@ await check('while one shop is killed, the other one sells; a restart brings it 
   const before = await processOf(shop, 'shop-1');
   await press(page, 'Kill', 'shop-1', 'killed');
   must(!statusOf(before.pid), 'the process still runs');
-  must((await buy(page)).startsWith('shop-2'), 'the killed shop has answered');
+  must((await buy(shop, page)).startsWith('shop-2'), 'the killed shop has answered');
   await press(page, 'Restart', 'shop-1', 'running');
   await press(page, 'Kill', 'shop-2', 'killed');
-  must((await buy(page)).startsWith('shop-1'), 'the killed shop has answered');
+  must((await buy(shop, page)).startsWith('shop-1'), 'the killed shop has answered');
   await press(page, 'Restart', 'shop-2', 'running');
 });
 
@@ -134,13 +92,13 @@ await check('the shop sells again after a restart of all other processes, and ke
     await press(page, 'Restart', name, 'running');
     await until(`${name} is a new process`, async () => (await processOf(shop, name)).pid !== pid);
   }
-  await buy(page);
+  await buy(shop, page);
   await until('all sales are on the map', async () => (await page.locator('input[data-seat="yours"]').count()) > sold);
 });
 
 await check('after the leader is killed in a flash sale, another member leads, and the shop sells again', async () => {
   await page.getByLabel('Carmen').check();
-  await page.locator('#sale').click();
+  await startSale(page);
   await page.locator('input[data-seat="sold"]').first().waitFor();
   const before = await state(shop);
   await page.getByRole('button', { name: 'Kill the leader' }).click();
@@ -152,7 +110,7 @@ await check('after the leader is killed in a flash sale, another member leads, a
   must(name !== killed && term > before.leader.term && !said.includes('Your'), said);
   const { done: sold } = (await state(shop)).tally;
   await until('the sale goes on', async () => (await state(shop)).tally.done > sold);
-  await until('the sale is over', async () => !(await state(shop)).selling);
+  await saleEnds(shop);
   await press(page, 'Restart', killed, 'running');
   await page.getByLabel('Hamlet').check();
   await page.locator('#sale[aria-disabled="false"]').waitFor();
@@ -162,10 +120,10 @@ await check('after the leader is killed in a flash sale, another member leads, a
 await check('a flash sale with a killed shop keeps every promise', async () => {
   const orders = async () => state(shop).then(({ tally }) => tally.done + tally.failed + tally.open);
   const before = await orders();
-  await page.locator('#sale').click();
+  await startSale(page);
   await page.locator('#sale[aria-disabled="true"]').waitFor();
   await press(page, 'Kill', 'shop-2', 'killed');
-  await until('the sale is over', async () => !(await state(shop)).selling);
+  await saleEnds(shop);
   must((await orders()) > before, 'no buyer has ordered');
   await press(page, 'Restart', 'shop-2', 'running');
   await until('the shop is at rest, and nothing is overdue', async () => {

@@ -18,3 +18,4 @@ cp tests/proofs/browser/{package.json,package-lock.json,*.mjs} "$work"
 (cd "$work" && npm ci --omit=dev --ignore-scripts --no-audit --no-fund --loglevel=error)
 # After one failure, each later check can wait for minutes.
 timeout 900 node "$work/shop.mjs" --program "$CARGO_TARGET_DIR/debug/real" ${PICTURES:+--pictures "$PICTURES"}
+timeout 900 node "$work/shop-claims.mjs" --program "$CARGO_TARGET_DIR/debug/real"
