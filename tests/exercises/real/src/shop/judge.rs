@@ -7,7 +7,7 @@
 use super::audit;
 use super::buyers::Buyers;
 use super::supervisor::{State, Supervisor};
-use super::verdict::{SWEEP_STAGE, Verdict};
+use super::verdict::Verdict;
 use crate::locked::locked;
 use serde::Serialize;
 use services::promises::{self, Finding};
@@ -74,8 +74,8 @@ impl Judge {
         Some(*locked(&self.last_activity)).filter(|last| !is_active && last.elapsed() >= SETTLE)
     }
 
-    /// Checks once a second. When a shop at rest has kept all promises, or has no background job
-    /// that could still catch up, the checks wait for the next activity.
+    /// Checks once a second. When a shop at rest has kept all promises, the checks wait for the
+    /// next activity.
     pub async fn run(&self, buyers: &Buyers, supervisor: &Supervisor) -> ! {
         let mut at_rest = None;
         loop {
@@ -85,8 +85,7 @@ impl Judge {
             }
 
             let last = self.findings();
-            let has_breaches = last.promises.iter().any(|one| one.breaches > 0);
-            if !last.settled || (has_breaches && self.stages >= SWEEP_STAGE) {
+            if !last.settled || last.promises.iter().any(|one| one.breaches > 0) {
                 match self.check(buyers, &mut at_rest).await {
                     Ok(findings) => *locked(&self.findings) = findings,
                     Err(why) => locked(&self.findings).error = Some(why),
