@@ -1,7 +1,8 @@
 //! The people who buy seats on the page, and their orders.
 //!
 //! Each name has one wallet. An order keeps its ID until the shop rejects it, so pressing the
-//! button again after an unknown outcome repeats the order, and can't pay for the seat twice.
+//! button again after an unknown outcome repeats the order. A new order would be rejected if the
+//! first one got the seat, and the buyer would believe that she hadn't paid.
 
 use super::buyers::{Buyers, DEPOSIT, TRIES, unexpected};
 use crate::locked::locked;

@@ -61,7 +61,10 @@ function drawButton({ orders, isStopped = false }) {
   else if (isOwned) setText(button, `${seatName(seat)} is yours`);
   else if (kind === 'open') setText(button, `Retry ${seatName(seat)}`);
   else setText(button, `Buy ${seatName(seat)} (${show?.price} coins)`);
-  setOff(button, isStopped || isOwned || kind === 'sending');
+
+  // Only the latest order's final outcome is shown, so another order would hide this one's.
+  const isSending = orders.some(({ outcome }) => outcome.kind === 'sending');
+  setOff(button, isStopped || isOwned || isSending);
 }
 
 /** @param {api.State} state */
