@@ -85,6 +85,7 @@ await check('during a fault, the promises for the end say that their results are
   await press('Pause phone 2');
   await page.getByText('The final state is checked after').waitFor();
   const { rows } = JSON.parse((await request(`${url}api/state`)).text).findings;
+  must(rows.some((row) => row.needs_rest), 'no promise is for the end');
   const kept = rows.filter((row) => row.needs_rest && row.verdict === 'kept');
   must((await page.getByText('kept when the system was last idle').count()) === kept.length, await page.locator('#promises').innerText());
   await press('End all faults');

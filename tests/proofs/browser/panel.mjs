@@ -5,6 +5,9 @@ import { request } from './programs.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
 
+/** What the browser logs when a request finds its server stopped, or about to stop. */
+const SERVER_STOPPED = /^Failed to load resource: .*(net::ERR_|status of 503)/;
+
 /** @param {{ url: string }} server */
 export const state = async ({ url }) => JSON.parse((await request(`${url}api/state`)).text);
 
@@ -31,7 +34,7 @@ export async function openAcrossRestarts(url, options) {
   const errors = [];
   page.on('pageerror', (error) => errors.push(error.message));
   page.on('console', (message) => {
-    if (message.type() === 'error' && !message.text().startsWith('Failed to load resource')) errors.push(message.text());
+    if (message.type() === 'error' && !SERVER_STOPPED.test(message.text())) errors.push(message.text());
   });
   await page.goto(url);
   return { page, errors };
