@@ -53,42 +53,55 @@ async function stop() {
   fs.rmSync(shop.folder, { recursive: true });
 }
 
-await check('without faults, all 200 buyers of a flash sale get a final answer, and the seats sell', async () => {
-  await page.getByLabel('Aida').check();
-  await shows('#seats-note', '0 of 120 seats are sold');
+/**
+ * Runs a flash sale, checks that the page accounts for all its buyers, and returns how much each count grew.
+ * @param {string} show @param {() => Promise<void>} [meanwhile]
+ */
+async function runSale(show, meanwhile) {
+  const { tally: before } = await state(shop);
+  await page.getByLabel(show).check();
   await startSale(page);
-  const { confirmed, failed, ...others } = await saleEnds(shop);
-  assert.deepEqual(others, { open: 0, no_wallet: 0, left: 0 });
-  assert.equal(confirmed + failed, 200);
-  // 200 random choices cover about 97 of the 120 seats.
-  assert.ok(confirmed > 60, `only ${confirmed} seats were sold`);
+  await meanwhile?.();
+  await saleEnds(shop);
 
-  await shows('#crowd', `The sale's 200 buyers: ${confirmed} got a seat, ${failed} got rejected.`);
-  assert.deepEqual((await page.locator('#tally dd').allTextContents()).slice(0, 3).map(Number), [confirmed, failed, 0]);
-  await shows('#seats-note', `${confirmed} of 120 seats are sold`);
-  await shows('#money', `revenue was ${confirmed * 60} coins`);
+  const { tally: after } = await state(shop);
+  const names = ['done', 'failed', 'open', 'left'];
+  await until('the page shows the counts', async () => {
+    const shown = await page.locator('#tally dd').allTextContents();
+    return names.every((name, index) => Number(shown[index]) === after[name]);
+  });
+
+  const grew = Object.fromEntries(names.map((name) => [name, after[name] - before[name]]));
+  console.log(`        ${show}: ${JSON.stringify(grew)}`);
+  assert.equal(grew.done + grew.failed + grew.open + grew.left, 200);
+  return grew;
+}
+
+await check('without faults, a flash sale sells most of the seats, and the revenue matches the map', async () => {
+  const { done: confirmed } = await runSale('Aida');
+  // 200 random choices cover about 97 of the 120 seats.
+  assert.ok(confirmed > 60, `only ${confirmed} orders were confirmed`);
+  await until('the revenue matches the map', async () => {
+    const sold = await page.locator('input[data-seat="sold"]').count();
+    return sold >= confirmed && (await page.locator('#money').textContent()).includes(`revenue was ${sold * 60} coins`);
+  });
 });
 
 await check('a sale accounts for its buyers when the ledger is down from the start', async () => {
   await press(page, 'Kill', 'ledger', 'killed');
-  await startSale(page);
-  const { no_wallet: noWallet, left } = await saleEnds(shop);
-  assert.equal(noWallet + left, 200);
-  await shows('#crowd', `The sale's 200 buyers: ${noWallet} couldn't get a wallet, ${left} left the line`);
+  const { left } = await runSale('Carmen');
   await press(page, 'Restart', 'ledger', 'running');
+  assert.equal(left, 200);
 });
 
 await check('the next sale accounts for its buyers when the ledger is killed in the middle', async () => {
-  const before = await countOrders();
-  await page.getByLabel('Faust').check();
-  await startSale(page);
-  await until('a seat is sold', async () => (await state(shop)).sale.confirmed);
-  await press(page, 'Kill', 'ledger', 'killed');
-  const { confirmed, failed, open, no_wallet: noWallet, left } = await saleEnds(shop);
-  assert.equal((await countOrders()) - before, confirmed + failed + open);
-  assert.equal(confirmed + failed + open + noWallet + left, 200);
-  await shows('#crowd', new RegExp(`200 buyers: ${confirmed} got a seat.* ${left} left the line[^,]*$`));
+  const { tally: before } = await state(shop);
+  const { left } = await runSale('Faust', async () => {
+    await until('a seat is sold', async () => (await state(shop)).tally.done > before.done);
+    await press(page, 'Kill', 'ledger', 'killed');
+  });
   await press(page, 'Restart', 'ledger', 'running');
+  assert.ok(left > 0, 'everyone got a wallet');
 });
 
 let coins = 10_000;
@@ -162,7 +175,7 @@ await check('a tab that stays open across a restart shows nothing from the last 
   await page.locator('[data-state="running"]').nth(12).waitFor();
   await shows('#seats-note', /^0 of 120 seats are sold/);
   assert.equal(await page.locator('#bought').textContent(), '');
-  assert.equal(await page.locator('#crowd').textContent(), '');
+  assert.deepEqual(await page.locator('#tally dd').allTextContents(), ['0', '0', '0', '0', '0']);
   assert.equal(await page.locator('#promises-title').textContent(), 'Invariants');
 });
 

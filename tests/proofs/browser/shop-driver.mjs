@@ -92,18 +92,5 @@ export async function buy(shop, page) {
 /** @param {Page} page */
 export const startSale = (page) => Promise.all([page.waitForResponse('**/api/sale'), page.locator('#sale[aria-disabled="false"]').click()]);
 
-/**
- * Waits for the end of the sale, however slow it is, and returns the number of buyers with each fate.
- * @param {Shop} shop
- */
-export async function saleEnds(shop) {
-  let { sale } = await state(shop);
-  while (sale.waiting) {
-    const before = sale.waiting;
-    await until('another buyer is done', async () => {
-      ({ sale } = await state(shop));
-      return sale.waiting !== before;
-    });
-  }
-  return { confirmed: 0, failed: 0, open: 0, no_wallet: 0, left: 0, ...sale };
-}
+/** @param {Shop} shop */
+export const saleEnds = (shop) => until('the sale is over', async () => !(await state(shop)).selling);

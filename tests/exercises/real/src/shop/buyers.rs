@@ -54,14 +54,17 @@ pub struct Memory {
     pub deposits: BTreeMap<String, u32>,
     /// The message of the first panic that a request has caused.
     pub panic: Option<String>,
+    /// The number of buyers who left a flash sale without ordering.
+    pub left: usize,
 }
 
-/// The orders by their outcome, and how often the answer was `Busy`.
+/// The orders by their outcome, the buyers who never ordered, and how often the answer was `Busy`.
 #[derive(Clone, Copy, Default, serde::Serialize)]
 pub struct Tally {
     pub done: usize,
     pub failed: usize,
     pub open: usize,
+    pub left: usize,
     pub busy: usize,
 }
 
@@ -154,7 +157,11 @@ impl Buyers {
     }
 
     pub fn tally(&self) -> Tally {
-        let (memory, mut tally) = (self.memory(), Tally::default());
+        let memory = self.memory();
+        let mut tally = Tally {
+            left: memory.left,
+            ..Tally::default()
+        };
         let mut outcomes = BTreeMap::new();
         for exchange in &memory.exchanges {
             let Some(order) = exchange.request.order() else {

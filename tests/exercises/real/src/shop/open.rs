@@ -14,7 +14,8 @@ use crate::block_on::block_on;
 use crate::outcome::{Outcome, exit_code, fail};
 use services::shop::{Features, Show};
 use std::process::ExitCode;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 const USAGE: &str = "usage: real shop [--solution] [--stages N] [--mine LAB]… [--port N] [--open] \
                      [--greeting TEXT] [--functions TEXT] [--farewell TEXT] [--uncredited PROCESS]…";
@@ -165,7 +166,7 @@ fn open(options: &Options) -> Result<(), Outcome> {
             setup,
             judge: Judge::new(options.stages),
             guests: Guests::default(),
-            sale: Mutex::default(),
+            selling: AtomicBool::new(false),
         });
         let stop = node::shell::asked_to_stop()?;
         println!("{}", options.greeting.as_ref().unwrap_or(&panel.about));

@@ -8,10 +8,9 @@ use super::judge::Judge;
 use super::leader;
 use super::ours::SHOPS;
 use super::process::{Setup, panic_in};
-use super::sale::Sale;
+use super::sale;
 use super::supervisor::{Action, Supervisor};
 use super::wire::Client;
-use crate::locked::locked;
 use crate::outcome::Outcome;
 use axum::extract::{Path, State};
 use axum::routing::{get, post};
@@ -19,7 +18,8 @@ use axum::{Json, Router};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use services::shop::{Answer, Request, Seat};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 const FILES: [panel::File; 10] = [
     ("/", include_str!("page/index.html")),
@@ -52,8 +52,8 @@ pub struct Panel {
     pub buyers: Buyers,
     pub judge: Judge,
     pub guests: Guests,
-    /// The latest flash sale.
-    pub sale: Mutex<Option<Arc<Sale>>>,
+    /// Whether a flash sale is on.
+    pub selling: AtomicBool,
 }
 
 /// All that the page's port serves.
@@ -90,7 +90,6 @@ async fn state(State(panel): Shared) -> Json<Value> {
     let findings = panel.judge.findings();
     // As pairs, because a name such as `constructor` is a bad key for an object in JavaScript.
     let wallets = Vec::from_iter(panel.guests.wallets(&findings.spent));
-    let sale = locked(&panel.sale).as_ref().map(|sale| sale.counts());
     Json(json!({
         "run": panel.setup.addresses.name,
         "about": panel.about,
@@ -103,7 +102,7 @@ async fn state(State(panel): Shared) -> Json<Value> {
         "wallets": wallets,
         "orders": panel.guests.orders(),
         "tally": panel.buyers.tally(),
-        "sale": sale,
+        "selling": panel.selling.load(Ordering::Relaxed),
     }))
 }
 
@@ -176,28 +175,24 @@ async fn act(State(panel): Shared, Json(Act { name, action }): Json<Act>) -> Jso
 }
 
 #[derive(Deserialize)]
-struct NewSale {
+struct Sale {
     show: String,
 }
 
-async fn start_sale(State(panel): Shared, Json(NewSale { show }): Json<NewSale>) -> Json<Value> {
+async fn start_sale(State(panel): Shared, Json(Sale { show }): Json<Sale>) -> Json<Value> {
     let shows = &panel.setup.shows;
     let Some(show) = shows.iter().find(|one| one.name == show).cloned() else {
         return error("There is no such show.");
     };
-
-    let mut latest = locked(&panel.sale);
-    if latest.as_ref().is_some_and(|sale| sale.is_on()) {
+    if panel.selling.swap(true, Ordering::Relaxed) {
         return error("A flash sale is running.");
     }
-    let sale = Arc::new(Sale::new());
-    *latest = Some(Arc::clone(&sale));
 
-    let buyers = panel.buyers.clone();
     let activity = panel.judge.activity();
     tokio::spawn(async move {
-        sale.run(&buyers, &show).await;
+        sale::run(&panel.buyers, &show).await;
         drop(activity);
+        panel.selling.store(false, Ordering::Relaxed);
     });
     Json(json!({}))
 }

@@ -9,15 +9,13 @@ import { call } from '/panel/server.js';
  *   counts: string, breaches: number, reasons: string[] }} Verdict
  */
 /** @typedef {{ promises: Verdict[], settled: boolean, revenue: number, error: string | null }} Findings */
-/** @typedef {{ done: number, failed: number, open: number, busy: number }} Tally */
+/** @typedef {{ done: number, failed: number, open: number, left: number, busy: number }} Tally */
 /** @typedef {{ name: string, term: number }} Leader */
 /**
  * @typedef {{ kind: 'unsent' | 'sending' | 'listed' } | { kind: 'open', reason: string }
  *   | { kind: 'sold', shop: string } | { kind: 'rejected', shop: string, reason: string }} Outcome
  */
 /** @typedef {{ name: string, ticket: { show: string, seat: number }, outcome: Outcome }} Order */
-/** @typedef {'waiting' | 'confirmed' | 'failed' | 'open' | 'no_wallet' | 'left'} Fate */
-/** @typedef {Partial<Record<Fate, number>>} Sale The number of buyers with each fate. */
 /**
  * @typedef {object} State
  * @property {string} run
@@ -31,7 +29,7 @@ import { call } from '/panel/server.js';
  * @property {Tally} tally
  * @property {Order[]} orders The one whose button was pressed most recently comes last.
  * @property {[string, number][]} wallets The balance for each name that was typed on this page.
- * @property {Sale | null} sale The latest flash sale.
+ * @property {boolean} selling
  * @property {boolean} [isStopped] Only the page sets this.
  */
 /**

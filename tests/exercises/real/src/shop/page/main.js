@@ -39,7 +39,7 @@ const stopped = (last) => ({
   leader: null,
   orders: [],
   wallets: [],
-  sale: null,
+  selling: false,
   findings: { ...last.findings, error: 'the shop has stopped' },
 });
 
