@@ -134,6 +134,23 @@ fn a_unit_test_has_the_same_line_and_reason_as_under_cargo() {
 }
 
 #[test]
+fn a_workers_panic_is_shown_with_the_failure_that_it_causes() {
+    let copy = Copy::solved("accidents_worker");
+    append(&copy, "#[test] fn a() {");
+    append(&copy, "let (tx, rx) = std::sync::mpsc::channel::<u64>();");
+    let worker = append(
+        &copy,
+        r#"std::thread::spawn(move || tx.send(largest(&[]).expect("empty") as u64));"#,
+    );
+    let test = append(&copy, "rx.recv().unwrap(); }");
+
+    copy.lab("test toy --mine")
+        .has(&format!("PANICKED    a   {test}:"))
+        .has("RecvError")
+        .has(&format!("also panicked at {worker}:49: empty"));
+}
+
+#[test]
 fn an_ignored_test_is_not_reported_as_passed() {
     let copy = Copy::solved("accidents_ignored");
     copy.edit("tests/graded/toy/lab.toml", "own_tests = true\n", "");

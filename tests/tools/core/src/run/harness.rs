@@ -17,22 +17,28 @@ const PASSED_ON: [&str; 2] = ["Any { .. }", "a scoped thread panicked"];
 /// thread 'adds' (7) panicked at src/lib.rs:9:5:
 /// assertion `left == right` failed
 /// ```
+#[derive(PartialEq)]
 pub(super) struct Panic<'o> {
     pub(super) location: &'o str,
     /// Only the first line.
     pub(super) message: &'o str,
 }
 
-/// Returns the panic that made the test fail.
-pub(super) fn fatal_panic(output: &str) -> Option<Panic<'_>> {
-    let lines = output.lines().zip(output.lines().skip(1));
-    let mut panics = lines.filter_map(|(line, message)| {
-        let (_, location) = line.split_once(" panicked at ")?;
+impl<'o> Panic<'o> {
+    /// Parses two consecutive lines of output, if a panic starts there.
+    pub(super) fn parse(header: &'o str, message: &'o str) -> Option<Self> {
+        let (_, location) = header.split_once(" panicked at ")?;
         Some(Panic {
             location: location.trim_end_matches(':'),
             message,
         })
-    });
+    }
+}
+
+/// Returns the panic that made the test fail.
+pub(super) fn fatal_panic(output: &str) -> Option<Panic<'_>> {
+    let lines = output.lines().zip(output.lines().skip(1));
+    let mut panics = lines.filter_map(|(header, message)| Panic::parse(header, message));
     if output.contains(ABORT_AFTER_PANIC) {
         return panics.next();
     }

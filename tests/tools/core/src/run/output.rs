@@ -4,13 +4,14 @@
 
 use crate::build::paths;
 use crate::protocol::{BACKTRACE, REMARK};
-use crate::run::harness::ABORT_AFTER_PANIC;
+use crate::run::harness::{self, ABORT_AFTER_PANIC, Panic};
 use crate::workbook::verdict::Output;
 
 impl Output {
     /// Parses everything that a process wrote. `test` is the test's full path in its program.
     pub fn parse(text: &str, test: &str, lab: &str) -> Output {
         let mut output = Output::default();
+        let fatal_panic = harness::fatal_panic(text);
         let mut lines = without_harness(text, test).lines().peekable();
         while let Some(line) = lines.next() {
             if let Some((unfinished_line, remark)) = line.split_once(REMARK) {
@@ -24,9 +25,17 @@ impl Output {
             } else if line == ABORT_AFTER_PANIC {
                 // The last backtrace is that of the abort, but we report the first panic.
                 output.frames.clear();
-            } else if line.starts_with("thread '") && line.contains(" panicked at ") {
-                // Skip the first line of the panic's message, which is shown with the verdict.
+            } else if line.starts_with("thread '")
+                && let Some(panic) = Panic::parse(line, lines.peek().copied().unwrap_or_default())
+            {
                 lines.next();
+                // The verdict shows the fatal panic. Another one may be its cause, as when a worker
+                // dies and the test then finds its channel closed.
+                if fatal_panic.as_ref() != Some(&panic)
+                    && let Some(location) = paths::in_lab(panic.location, lab)
+                {
+                    output.remarks += &format!("also panicked at {location}: {}\n", panic.message);
+                }
                 while let Some(more) =
                     lines.next_if(|next| *next != BACKTRACE && !is_runtime_noise(next))
                 {
