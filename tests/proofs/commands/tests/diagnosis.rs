@@ -33,6 +33,23 @@ fn a_helper_of_two_tasks_is_named_in_their_place() {
 }
 
 #[test]
+fn random_runs_alone_prove_nothing_while_a_task_cant_be_replaced() {
+    let copy = Copy::solved("diagnosis_luck");
+    let start = "u64::from(matches!(numbers, [5, _, _]))";
+    copy.edit(CODE, "fold(0,", &format!("fold({start},"));
+    copy.lab("test toy 1").has("Look in task 1.1, `sum`");
+
+    // We can't replace `add` once it shares a field of the learner's own with other code.
+    copy.edit(CODE, "left + right", "left + right + BASE.offset");
+    let shared = "struct Base {\n    offset: u64,\n}\n\
+                  const BASE: Base = Base { offset: 0 };\n\
+                  pub fn offset() -> u64 { BASE.offset }\n";
+    copy.write(CODE, &(copy.read(CODE) + shared));
+    let said = copy.lab("test toy 1");
+    assert!(!said.has("FAILED").out.contains("Look in"), "{said:?}");
+}
+
+#[test]
 #[cfg(target_os = "linux")]
 fn an_instructor_who_runs_a_students_code_gets_no_experiment() {
     let copy = with_wrong_add("diagnosis_sandbox");
