@@ -12,7 +12,7 @@
 //! An omitted item takes its documentation and attributes with it. `handout` writes the last marker
 //! in the files that stand in for a reference.
 
-use crate::rust_text::{code_only, line_comments};
+use crate::rust_text::{code_only, indentation, line_comments};
 
 /// The first line of a file that's already a skeleton.
 pub const SKELETON: &str = "// lab: skeleton\n";
@@ -47,7 +47,7 @@ struct Line<'t> {
 
 impl Line<'_> {
     fn indent(&self) -> &str {
-        &self.text[..self.text.len() - self.text.trim_start_matches([' ', '\t']).len()]
+        indentation(self.text)
     }
 }
 

@@ -6,6 +6,11 @@
 
 use std::ops::Range;
 
+/// Returns the spaces and tabs at the start of `line`.
+pub fn indentation(line: &str) -> &str {
+    &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]
+}
+
 /// Returns the end of the comment, string or character literal that starts at `pos`, if one does.
 fn skip_text(source: &[u8], pos: usize) -> Option<usize> {
     match source[pos] {

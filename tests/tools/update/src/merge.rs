@@ -9,7 +9,7 @@
 use crate::declarations;
 use diffy::{ConflictStyle, IncompleteHunkStyle, MergeOptions};
 use lab_core::text::function_path;
-use lab_source::rust_text::{code_only, comments, next_body, tokens};
+use lab_source::rust_text::{code_only, comments, indentation, next_body, tokens};
 use lab_source::skeleton;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -78,8 +78,7 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
 
 /// Returns the whitespace at the start of the line that has `offset`.
 fn line_indent(text: &str, offset: usize) -> &str {
-    let line = text[..offset].rsplit('\n').next().unwrap_or_default();
-    &line[..line.len() - line.trim_start().len()]
+    indentation(text[..offset].rsplit('\n').next().unwrap_or_default())
 }
 
 /// Identifies a function across the versions of a file.

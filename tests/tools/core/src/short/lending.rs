@@ -10,7 +10,7 @@ use crate::text::remarks::without_remarks;
 use lab_base::portable::slashed;
 use lab_source::file_list;
 use lab_source::markers;
-use lab_source::rust_text::{code_only, comments, parameter_patterns, tokens, words};
+use lab_source::rust_text::{code_only, comments, indentation, parameter_patterns, tokens, words};
 use lab_source::skeleton::{self, Sources, Task};
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -294,8 +294,7 @@ fn starter_body(skeleton: &Sources, task: &str, body: &str) -> String {
 
 /// Returns the indentation of a block's closing brace.
 fn indent_of(block: &str) -> &str {
-    let last_line = block.lines().last().unwrap_or_default();
-    &last_line[..last_line.len() - last_line.trim_start().len()]
+    indentation(block.lines().last().unwrap_or_default())
 }
 
 /// Returns the comments in `body`, except for the mark and those that `starter` has too.
