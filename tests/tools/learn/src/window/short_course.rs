@@ -141,10 +141,7 @@ impl<'w> Window<'w> {
     /// If a test fails, returns the last task before `open` that has an obvious version. The
     /// learner has to fix that one first.
     pub(super) fn task_to_fix(&self, open: &str) -> Option<&String> {
-        if self.failure.is_none() {
-            return None;
-        }
-        let step = self.short_course_step()?;
+        let step = self.failure.as_ref().and(self.short_course_step())?;
         step.tasks
             .iter()
             .take_while(|task| *task != open)
