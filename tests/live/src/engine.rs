@@ -103,9 +103,11 @@ impl Engine {
 
     pub(crate) fn frame(&mut self, moment: Moment, events: usize) -> Result<Frame, Problem> {
         let lab = self.about.lab.clone();
+        // The session only knows the moves up to now, but a link also needs the later ones.
+        let moves = moves::parse(&moment.run.moves).map_err(refused)?;
         let session = self.session(&moment.run, moment.at)?;
         let hash = session.history().hash as u32;
-        let link = link::write(&lab, &moment.run, session.moves(), session.now(), hash);
+        let link = link::write(&lab, &moment.run, &moves, session.now(), hash);
         Ok(Frame {
             link,
             ..session.frame(moment.run, events)

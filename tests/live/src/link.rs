@@ -12,7 +12,7 @@ const VERSION: &str = "1";
 /// What a reader is told about a link that is malformed or incomplete.
 pub const DAMAGED: &str = "This link is damaged. Check that you copied all of it.";
 
-/// The link to the end of `moves`, or to a later time.
+/// Returns the link to the time `now` of a run. `moves` are all of its moves, including later ones.
 pub fn write(lab: &str, run: &Run, moves: &[Move], now: u64, hash: u32) -> String {
     let mut before = 0;
     let short = |Move { at, action }: &Move| {

@@ -235,7 +235,8 @@ pub struct Puzzle {
 pub struct Frame {
     /// The run so far. The page sends it back with its next question.
     pub run: Run,
-    /// The run up to now as text that needs no escaping in an address. It begins with its version.
+    /// The run, with its later moves, and this time, as text that needs no escaping in an address.
+    /// It begins with its version.
     pub link: String,
     /// The time of this frame.
     pub now: u64,

@@ -286,6 +286,17 @@ fn a_link_opens_its_frame_or_says_why_it_cannot() {
 }
 
 #[test]
+fn a_link_keeps_the_moves_after_its_time() {
+    let moves = ["110 drop 1 2", "300 crash 2"];
+    let shared = frame(&moves, 200);
+
+    let question = json!({ "ask": "open", "link": shared["link"] });
+    let opened = ask(&mut engine(), question)["frame"].take();
+    assert_eq!(opened["run"]["moves"], json!(moves));
+    assert_eq!(opened, shared);
+}
+
+#[test]
 fn a_link_of_a_changed_lab_plays_the_moves_that_are_still_possible() {
     let shared = frame(&["110 drop 1 2", "300 crash 2"], 500);
     assert_eq!(shared["changed"], false);
