@@ -10,6 +10,7 @@ import { fallbacks, loading, survival } from './live/delivery.mjs';
 import { drawsFigure } from './live/figures.mjs';
 import { links, otherReaders, reacts, timeAndKeys } from './live/pictures.mjs';
 import { helps, saysWhatIsLeft, solves, tellsItsStory } from './live/puzzles.mjs';
+import { sharing } from './live/sharing.mjs';
 import { liveRuns, serve } from './live/site.mjs';
 import { playsToy, toyFallbacks } from './live/toys.mjs';
 
@@ -40,7 +41,7 @@ if (toys.length) await toyFallbacks(given.site, toys);
 
 const raft = pictures.find((run) => run.lab === 'raft');
 if (raft) {
-  for (const checks of [timeAndKeys, links, otherReaders]) await checks(site.url(raft.page), raft);
+  for (const checks of [timeAndKeys, links, sharing, otherReaders]) await checks(site.url(raft.page), raft);
   await loading(given.site, raft, pictures.map((run) => run.lab));
   await fallbacks(given.site, raft);
   await survival(given.site, raft);

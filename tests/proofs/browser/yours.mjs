@@ -253,6 +253,42 @@ async function raft() {
   await learner.close();
 }
 
+async function skippedMoves() {
+  const learner = await Learner.at(runs.find(({ scene }) => scene === 'elections'));
+  const saveSlowTimer = () => save(ELECTION, 'cx.set_timer_within(Timer::Election, cx.cfg().election_timeout.clone());', 'cx.set_timer(Timer::Election, cx.cfg().election_timeout.end * 9);');
+  const warning = learner.find('.lv-warning');
+  const counts = () => Promise.all(['.lv-warning', '.lv-marks .lv-skipped', '.lv-marks i'].map((selector) => learner.find(selector).count()));
+
+  await check('a move that a save makes impossible is named, also after a rewind', async () => {
+    solve(ELECTION);
+    await learner.switchTo('Yours');
+    const message = await learner.stepTo('.cl-message[data-offers*="[drop"]');
+    await learner.make((await message.getAttribute('data-offers')).match(/drop[^\]]*/)[0]);
+    const time = await learner.now();
+    assert.deepEqual(await counts(), [0, 0, 1]);
+
+    await learner.follows(saveSlowTimer);
+    assert.match(await warning.innerText(), /One move was no longer possible.* Skipped: Drop a message from \S+ to \S+ at \d+ ms\./s);
+    assert.match(await learner.find('.lv-note').innerText(), /check that they still hit the messages you meant/);
+    assert.deepEqual(await counts(), [1, 1, 1]);
+
+    await learner.seek(0);
+    assert.deepEqual(await counts(), [0, 0, 1]);
+    await learner.seek(time);
+    assert.deepEqual(await counts(), [1, 1, 1]);
+  });
+  await check('a skipped move happens again once a save makes it possible, and "Start over" leaves no note', async () => {
+    await learner.follows(() => solve(ELECTION));
+    assert.deepEqual([...(await counts()), await learner.find('.cl-lost[data-message]').count()], [0, 0, 1, 1]);
+
+    await learner.follows(saveSlowTimer);
+    assert.deepEqual(await counts(), [1, 1, 1]);
+    await learner.press('Start over');
+    assert.equal(await learner.find('.lv-note').textContent(), '');
+  });
+  await learner.close();
+}
+
 async function wholeRoute() {
   const solutions = { raft: 'foreign-pipelined', 'two-phase-commit': 'foreign-one-log' };
   for (const run of runs.filter(({ lab, puzzle }) => lab in solutions && !puzzle)) {
@@ -339,6 +375,6 @@ async function figures() {
   for (const run of runs.filter(({ figure }) => figure && figure === (given.only ?? figure))) await verdicts(run);
 }
 
-const PARTS = { clone: [ring, raft, wholeRoute], handout: [handout, figures], figures: [figures], whole: [wholeRoute] };
+const PARTS = { clone: [ring, raft, skippedMoves, wholeRoute], handout: [handout, figures], figures: [figures], whole: [wholeRoute] };
 for (const checks of PARTS[given.part]) await checks();
 await finish();

@@ -66,15 +66,16 @@ export class Controls {
   show() {
     const { frame, first, playing, pending } = this.playback,
       { slider } = this;
-    this.reach = Math.min(frame.end, Math.max(this.reach, frame.now));
+    this.reach = Math.min(frame.end, Math.max(this.reach, frame.now, ...frame.run.moves.map(timeOf)));
     const part = (/** @type {number} */ time) => ((time - first) / (this.reach - first || 1)).toFixed(3);
+    const mark = (/** @type {string} */ move) =>
+      html`<i class="${frame.skipped.includes(move) && 'lv-skipped'}" style="--at:${part(timeOf(move))}"></i>`;
     patch(find(this.root, '.lv-main'), playing ? html`${icon('pause')}Pause` : html`${icon('play')}Play`);
     patch(
       find(this.root, '.lv-marks'),
       html`${frame.run.moves
-        .map(timeOf)
-        .filter((time) => time >= first && time <= this.reach)
-        .map((time) => html`<i style="--at:${part(time)}"></i>`)}`,
+        .filter((move) => timeOf(move) >= first && timeOf(move) <= this.reach)
+        .map(mark)}`,
     );
     find(this.root, '.lv-clock').textContent = clock(frame.now);
     // The thumb stays under the reader's finger until its frame has come.

@@ -9,6 +9,9 @@ export const timeOf = (move) => Math.round(parseFloat(move) * 1000);
 /** @type {(move: string) => string} */
 export const kindOfMove = (move) => move.split(' ')[1];
 
+/** @type {(move: string) => boolean} */
+export const isAimedAtMessage = (move) => ['drop', 'copy', 'hold', 'release'].includes(kindOfMove(move));
+
 /** @type {(offer: Offer) => string} */
 export const kindOf = (offer) => offer.action.split(' ')[0];
 

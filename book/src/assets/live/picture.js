@@ -1,14 +1,17 @@
 // A live picture: the cluster with its invariants, its newest events, its controls and its time diagram.
 /** @import {Frame, Pick, Point, Run, Scene, Story} from './types.js' */
 /** @import {Engine} from './engine.js' */
+/** @import {Note} from './notes.js' */
 /* global TraceLabs */
 import { Cluster } from './cluster.js';
 import { Controls } from './controls.js';
-import { Markup, clicked, element, find, html, patch } from './html.js';
+import { clicked, element, find, html, patch } from './html.js';
 import { icon } from './icons.js';
 import { choose } from './menu.js';
 import { clock, inWords, kindOfMove, menuOf, shortName } from './moves.js';
+import { linkNote, skippedWarning } from './notes.js';
 import { Playback } from './playback.js';
+import { TimeDiagram } from './time-diagram.js';
 
 /**
  * What surrounds the picture: the free picture of a lab, or a puzzle.
@@ -19,6 +22,7 @@ import { Playback } from './playback.js';
  * @property {Scene[]} [scenes] All scenes between which the reader can switch.
  * @property {{moves: string[], at: number}} [opening] The picture opens paused at this time, after these moves.
  * @property {Story} [story]
+ * @property {boolean} [listsMoves] It lists the moves, and marks the skipped ones itself.
  * @property {Run} run The run before the reader's first move.
  * @property {number} start
  * @property {number} reach The slider reaches at least this time.
@@ -60,6 +64,8 @@ export class Picture {
   labels = new Map();
   /** The invariant whose meaning is shown. */
   explained = '';
+  /** The latest note, which may not be true of the current frame. @type {Note | undefined} */
+  #note = undefined;
 
   /**
    * @param {{lab: string, engine: Engine, setting: Setting, frame: Frame, address: (link: string) => string}} given
@@ -83,6 +89,7 @@ export class Picture {
     this.setting = setting;
     this.cluster = cluster;
     this.root = element(FRAME);
+    this.diagram = new TimeDiagram(this.part('diagram'));
     this.playback = new Playback(engine, (setting.story ?? setting.scene).pace, frame, {
       changed: () => this.show(),
       ticked: () => cluster.move(this.playback.time),
@@ -94,7 +101,7 @@ export class Picture {
     patch(this.part('title'), html`<span class="lv-tag">${setting.tag}</span> ${setting.title}`);
     this.part('stage').prepend(cluster.root);
     this.part('verdict').before(this.controls.root);
-    this.part('share').addEventListener('click', () => this.share(address(this.playback.frame.link)));
+    this.part('share').addEventListener('click', () => this.share(address));
     this.listen();
     setting.attach(this);
   }
@@ -170,6 +177,8 @@ export class Picture {
     const failure = problem && html`<p><b>${problem.kind === 'panic' && 'A node panicked: '}</b>${problem.message}</p>`;
     patch(this.part('verdict'), html`${violation}${failure}`);
     this.tell(frame, playing);
+    this.showNotes(frame);
+    this.diagram.show(this.playback);
     this.setting.show(this);
     // The keys go on working when the button that had the focus is gone.
     if (hadFocus && !this.root.contains(document.activeElement)) this.cluster.stage.focus({ preventScroll: true });
@@ -210,51 +219,41 @@ export class Picture {
     return inWords(move, this.playback.frame.nodes, this.labels);
   }
 
-  /** @param {Markup} markup */
-  note(markup) {
-    patch(this.part('note'), markup);
+  /** @param {Note} note */
+  setNote(note) {
+    this.#note = note;
+    this.showNotes(this.playback.frame);
   }
 
-  /** @param {string} address */
-  async share(address) {
+  /** @param {Frame} frame */
+  showNotes(frame) {
+    const skipped = !this.setting.listsMoves && skippedWarning(frame, (move) => this.inWords(move));
+    patch(this.part('note'), html`${this.#note?.isTrueOf(frame) && this.#note.markup}${skipped}`);
+  }
+
+  /** @param {(link: string) => string} addressOf */
+  async share(addressOf) {
+    await this.playback.pause();
+    const { frame } = this.playback;
+    const address = addressOf(frame.link);
     history.replaceState(null, '', address);
-    const field = html`<input type="text" readonly aria-label="Link to this run" value="${address}">`;
-    this.playback.play(false);
+
     // A browser may refuse the clipboard. The reader can then copy the text of the field.
-    const copied = await navigator.clipboard?.writeText(address).then(
+    const isCopied = await navigator.clipboard?.writeText(address).then(
       () => true,
       () => false,
     );
-    const text = copied ? 'Copied a link to this moment.' : 'This link opens the run at this moment.';
-    this.note(html`<p>${text} ${field}</p>`);
-    /** @type {HTMLInputElement} */ (find(this.part('note'), 'input')).select();
+    this.setNote(linkNote(frame, address, isCopied));
+    this.part('note').querySelector('input')?.select();
   }
 
-  /** Shows the run up to now in the recorded player, or returns to the cluster. @param {boolean} asDiagram */
-  async view(asDiagram) {
-    const { playback } = this,
-      panel = this.part('diagram');
+  /** Switches to the time diagram, or back to the cluster. @param {boolean} asDiagram */
+  view(asDiagram) {
     [...this.part('views').children].forEach((button, i) => (button.ariaPressed = String(asDiagram === (i === 1))));
-    panel.hidden = !asDiagram;
+    this.part('diagram').hidden = !asDiagram;
     this.part('live').hidden = asDiagram;
-    panel.replaceChildren();
-    if (!asDiagram) return playback.release('diagram');
-    playback.hold('diagram');
-    const { diagram, error } = await playback.engine.ask({
-      ask: 'trace',
-      run: playback.frame.run,
-      at: playback.frame.now,
-    });
-    if (panel.hidden) return undefined;
-    const shown = element(
-      diagram ? html`<trace-player>${new Markup(diagram.figure)}</trace-player>` : html`<p>${error?.message}</p>`,
-    );
-    shown.querySelector('.trace')?.prepend(
-      Object.assign(document.createElement('script'), {
-        type: 'application/json',
-        text: JSON.stringify(diagram?.trace),
-      }),
-    );
-    return panel.replaceChildren(shown);
+    // Both of these call `show` if the view has changed.
+    if (asDiagram) this.playback.hold('diagram');
+    else this.playback.release('diagram');
   }
 }

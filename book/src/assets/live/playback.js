@@ -63,6 +63,12 @@ export class Playback {
     this.#catchUp();
   }
 
+  /** Resolves when `frame` is that of the time on the screen. */
+  pause() {
+    this.play(false);
+    return this.#queue;
+  }
+
   /**
    * Stops the time until `release(reason)`. Resolves when `frame` is that of the time on the screen.
    * @param {unknown} reason
@@ -114,8 +120,9 @@ export class Playback {
     });
   }
 
-  /** Says that these moves have happened, and gives the reader time to see it. @param {string[]} moves */
-  announce(moves) {
+  /** Names the moves that weren't skipped, and gives the reader time to see them. @param {string[]} due */
+  announce(due) {
+    const moves = due.filter((move) => !this.frame.skipped.includes(move));
     if (!moves.length) return;
     this.#restUntil = performance.now() + (AT_MOVE * moves.length) / this.rate;
     this.listener.moved(moves);

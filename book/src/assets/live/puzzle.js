@@ -19,6 +19,7 @@ const looseEnd = ({ messages, nodes }) => {
 /** @implements {Setting} */
 export class PuzzleSetting {
   tag = 'Break it';
+  listsMoves = true;
   hinted = false;
   /** The moves that "Show me" has made, until the reader starts again. @type {string | undefined} */
   shown = undefined;

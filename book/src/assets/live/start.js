@@ -3,7 +3,9 @@
 /** @import {Engine, Entry} from './engine.js' */
 /** @import {Setting} from './picture.js' */
 import { engineOf } from './engine.js';
-import { html, styleSheet } from './html.js';
+import { styleSheet } from './html.js';
+import { isAimedAtMessage } from './moves.js';
+import { badLinkNote, otherCodeNote, sharedNote } from './notes.js';
 import { Picture } from './picture.js';
 import { PuzzleSetting } from './puzzle.js';
 import { sandbox } from './sandbox.js';
@@ -38,14 +40,6 @@ const demand = async (engine, question) => {
   return answer;
 };
 
-/** @param {Frame} frame The answer to a link. */
-const sharedNote = ({ changed, skipped }) => {
-  if (!changed) return html`<p>This is a shared run. Rewind it to see how it started, or continue from here.</p>`;
-  const leftOut = skipped.length === 1 ? 'One move is' : `${skipped.length} moves are`;
-  return html`<p class="lv-warning"><b>The lab has changed since this run was shared.</b> These are the same moves on
-the current code, so the run may end differently. ${skipped.length > 0 && `${leftOut} no longer possible.`}</p>`;
-};
-
 /**
  * Shows the run of a shared link, or says why it cannot.
  * @type {(picture: Picture, link: string) => Promise<void>}
@@ -58,10 +52,10 @@ const openLink = async (picture, link) => {
     (setting.scenes ?? [setting.scene]).some(({ name }) => name === frame.run.scene) &&
     frame.now >= setting.start &&
     setting.run.moves.every((move, i) => move === frame.run.moves[i]);
-  playback.play(false);
+  await playback.pause();
   if (fits) await playback.load(frame.run, frame.now);
   const reason = error?.message ?? 'It belongs to a different diagram.';
-  picture.note(fits ? sharedNote(frame) : html`<p class="lv-warning"><b>Can’t open the link.</b> ${reason}</p>`);
+  picture.setNote(fits ? sharedNote(frame) : badLinkNote(playback.frame, reason));
 };
 
 /**
@@ -74,13 +68,13 @@ const replay = async (picture, engine) => {
   const { frame, problem, playing } = playback;
   cluster.options.facts = about?.scenes.find(({ name }) => name === setting.scene.name)?.facts;
   playback.engine = engine;
-  picture.note(html``);
   await playback.load({ ...frame.run, bug: null }, problem?.at || frame.now);
   // Without a moment before the failure, the frame is still that of the earlier code.
   if (playback.problem && !playback.problem.at) throw new Error(playback.problem.message);
+  const hasChanged = playback.frame.link !== frame.link;
+  if (hasChanged && frame.run.moves.some(isAimedAtMessage)) picture.setNote(otherCodeNote(playback.frame));
   // A run that the earlier code has stopped goes on.
   playback.play(playing || (Boolean(problem) && likesMotion()));
-  if (!picture.part('diagram').hidden) await picture.view(true);
 };
 
 const likesMotion = () => !matchMedia('(prefers-reduced-motion: reduce)').matches;
