@@ -6,7 +6,7 @@
 // checked with one lab; --only: check only the picture, the figures and the puzzles of this lab, or only the `toys`.
 import { parseArgs } from 'node:util';
 import { THEMES, check, finish, must, open } from './harness.mjs';
-import { fallbacks, loading, survival } from './live/delivery.mjs';
+import { fallbacks, loading, outage, survival } from './live/delivery.mjs';
 import { drawsFigure } from './live/figures.mjs';
 import { links, otherReaders, reacts, timeAndKeys } from './live/pictures.mjs';
 import { helps, saysWhatIsLeft, solves, tellsItsStory } from './live/puzzles.mjs';
@@ -52,6 +52,7 @@ if (given.url && given.only !== 'toys') {
   const [picture, puzzle] = [pictures, puzzles].map((all) => all.find((run) => run.lab === (given.only ?? 'rpc')));
   await reacts(new URL(picture.page, given.url).href, picture, []);
   await solves(page, new URL(puzzle.page, given.url).href, puzzle);
+  await outage(new URL(puzzle.page, given.url).href, puzzle);
   for (const run of figures.filter(({ lab }) => lab === picture.lab)) await drawsFigure(new URL(run.page, given.url).href, run);
 }
 await finish();

@@ -23,7 +23,7 @@ export class Playback {
   last = Infinity;
   /** The number of commands that have not finished. */
   pending = 0;
-  /** Why the run cannot continue. @type {Problem | undefined} */
+  /** Why the run has stopped. @type {Problem | undefined} */
   problem = undefined;
   /** The reasons for which a playing run waits, such as an open menu. @type {Set<unknown>} */
   #holds = new Set();
@@ -52,8 +52,10 @@ export class Playback {
     return this.playing && !this.#holds.size;
   }
 
+  /** A panic ends the run. A problem without a time, such as a lost connection, only interrupts it. */
   get ended() {
-    return Boolean(this.frame.broken || this.problem) || this.frame.now >= this.frame.end;
+    const hasPanicked = typeof this.problem?.at === 'number';
+    return Boolean(this.frame.broken) || hasPanicked || this.frame.now >= this.frame.end;
   }
 
   /** @param {boolean} playing */
@@ -156,7 +158,7 @@ export class Playback {
   #take({ frame, error }) {
     if (frame || error) this.problem = error;
     this.frame = frame ?? this.frame;
-    if (this.ended || this.frame.now >= this.last) this.playing = false;
+    if (error || this.ended || this.frame.now >= this.last) this.playing = false;
   }
 
   /** Gets the frame of the time on the screen, so that no message jumps back when the run stops. */

@@ -1,4 +1,5 @@
 // How a picture reaches the reader: what is loaded and when, what replaces it, and what its worker survives.
+import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -104,6 +105,33 @@ export async function survival(folder, run) {
     }
     await reader.seek(300_000);
     must((await reader.now()) === 300_000 && !(await verdict.innerText()), 'the picture does not recover');
+    await reader.close();
+  });
+}
+
+// `url` is a puzzle's page on the book's server.
+export function outage(url, run) {
+  return check('after each lost connection, Play continues from the same time, and the puzzle hasn’t ended', async () => {
+    const reader = await Reader.at(url, run, { reducedMotion: 'reduce' });
+    const { page } = reader;
+    const verdict = reader.find('.lv-verdict');
+    for (let outages = 0; outages < 2; outages++) {
+      await reader.key('ArrowRight');
+      // The page treats a response without JSON like no response. A failed request would also log an error.
+      await page.route('**/.lab/live/*', (route) => route.fulfill({ body: '' }));
+      await reader.press('Play');
+      await verdict.getByText('The server isn’t responding').waitFor();
+      assert.equal(await reader.root.getAttribute('data-puzzle'), 'open');
+      const stopped = await reader.now();
+
+      await page.unrouteAll();
+      const asked = page.waitForRequest('**/.lab/live/*');
+      await reader.press('Play');
+      assert.equal((await asked).postDataJSON().at, stopped);
+      await reader.passes(stopped);
+      assert.equal(await verdict.textContent(), '');
+      await reader.press('Pause');
+    }
     await reader.close();
   });
 }
