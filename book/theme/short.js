@@ -107,9 +107,10 @@
 
   /** Opens the page up to the element that the address names, and the folds around it. Returns that element. */
   function openTarget() {
-    const [, puzzle] = location.hash.match(/^#run\/([\w-]+)/) ?? [];
-    const target = puzzle
-      ? document.querySelector(`live-run[puzzle="${puzzle}"]`)
+    // A shared run is named after its puzzle, or else after its lab.
+    const [, run] = location.hash.match(/^#run\/([\w-]+)/) ?? [];
+    const target = run
+      ? document.querySelector(`live-run:is([puzzle="${run}"], [lab="${run}"]:not([puzzle]))`)
       : document.getElementById(location.hash.slice(1));
     reached = Math.max(
       reached,

@@ -90,6 +90,17 @@ export async function shortCourse(book) {
     await visit('cache/4-leases.html', '#task-46-load-once-for-many-tasks');
     must(await page.getByText('Four tasks call').isVisible(), 'a link in the page does not open a fold in a fold');
   });
+  await check('short: a shared run opens its diagram, also if that isn’t a puzzle', async () => {
+    const diagram = page.locator('#try-elections');
+    const link = '#run/raft/1~raft~elections~1~~~0~0';
+    await visit('raft/1-election.html');
+    must(!(await diagram.isVisible()), 'the diagram is not hidden to begin with');
+    await visit('raft/1-election.html', link);
+    await diagram.waitFor();
+
+    await page.reload();
+    must(await diagram.isVisible(), 'a link from another page does not open the section');
+  });
   await check('short: the arrow keys follow the steps, which show nothing of the full course', async () => {
     await visit('short-course.html');
     const steps = await page.locator('.short-steps a').evaluateAll((links) => links.map((link) => link.href));
