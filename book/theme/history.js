@@ -67,7 +67,7 @@
   }
 
   class Puzzle {
-    /** The operation that a click on an empty place moves. @type {HistoryOp | null} */
+    /** The operation that a clicker, or a click on an empty place, moves. @type {HistoryOp | null} */
     selected = null;
 
     /**
@@ -104,7 +104,19 @@
         this.move(this.selected, column - (this.selected.to - this.selected.from) / 2, row);
         this.award();
       });
+      box.addEventListener('step', (event) => this.slide(2 * /** @type {CustomEvent} */ (event).detail));
+      box.addEventListener('jump', (event) =>
+        this.slide(this.picture.columns * /** @type {CustomEvent} */ (event).detail),
+      );
       this.judge();
+    }
+
+    /** Moves the selected operation, or else the first one, along its row. @param {number} columns */
+    slide(columns) {
+      const { ops, clients } = this.picture;
+      const op = (this.selected ??= ops[0]);
+      this.move(op, op.from + columns, clients.indexOf(op.client), Math.sign(columns));
+      this.award();
     }
 
     /** @param {HistoryOp} op @param {HTMLElement} bar */

@@ -1,9 +1,14 @@
-// "Present" fills the screen with one picture. A clicker's keys reach the picture as the event `step`, with 1 or -1.
+// "Present" fills the screen with one picture. A clicker's keys reach the picture as the event `step`, and Home and End
+// as `jump`. The event's detail is 1 for forward, and -1 for back.
 'use strict';
 (() => {
   const PICTURES = 'live-run, trace-player, lab-schedule, lab-history, lab-chart, figure.drawing';
   /** @type {Record<string, number | undefined>} */
   const STEPS = { PageDown: 1, ArrowRight: 1, ArrowDown: 1, PageUp: -1, ArrowLeft: -1, ArrowUp: -1 };
+  /** @type {Record<string, number | undefined>} */
+  const JUMPS = { End: 1, Home: -1 };
+  /** The parts of a picture that take these events. */
+  const PLAYERS = '.lv, .tp, .lab-schedule, .lab-history';
   /** The pixels below the picture, for the button that leaves. */
   const FOOT = 30;
   const page = document.documentElement;
@@ -11,8 +16,10 @@
   class Presentation {
     ended = new AbortController();
     sizes = new ResizeObserver(() => this.fit());
-    /** The picture's greatest height so far. Its scale must not change with each line of a caption. */
+    /** The picture's greatest height with `player`. Its scale must not change with each line of a caption. */
     height = 0;
+    /** A picture that's still loading has none, and its placeholder may be taller. @type {Element | undefined} */
+    player = undefined;
 
     /** @param {HTMLElement} picture @param {HTMLElement} button */
     constructor(picture, button) {
@@ -42,7 +49,10 @@
 
     fit() {
       const { offsetWidth, offsetHeight, style } = this.picture;
-      this.height = Math.max(this.height, offsetHeight);
+      const player = this.part(PLAYERS);
+      this.height = player === this.player ? Math.max(this.height, offsetHeight) : offsetHeight;
+      this.player = player;
+
       const scale = Math.min(innerWidth / offsetWidth, (innerHeight - FOOT) / this.height);
       style.setProperty('--scale', String(scale));
       style.setProperty('--top', `${(innerHeight - FOOT - scale * this.height) / 2}px`);
@@ -62,8 +72,10 @@
       const target = /** @type {Element} */ (event.target);
       if (key.startsWith('Arrow') && target.matches('input, select, [role=tab]')) return;
       if (key === ' ' && target.matches('input, select, button, summary')) return;
-      const step = new CustomEvent('step', { detail: STEPS[key] });
-      if (step.detail) this.part('.lv, .tp, .lab-schedule')?.dispatchEvent(step);
+      if (JUMPS[key] && target.matches('input[type=range], select')) return;
+
+      const detail = STEPS[key] ?? JUMPS[key];
+      if (detail) this.part(PLAYERS)?.dispatchEvent(new CustomEvent(STEPS[key] ? 'step' : 'jump', { detail }));
       // A clicker's start button sends F5, which would discard the run.
       else if (key === ' ' || key === 'F5') this.part('[data-do=play]')?.click();
       else if (key === 'Escape') this.end();

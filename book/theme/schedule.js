@@ -84,6 +84,11 @@
       this.show(direction > 0 ? [...this.schedule, ...next] : this.schedule.slice(0, -1));
     }
 
+    /** Steps as far as possible. @param {number} direction */
+    jump(direction) {
+      for (let i = 0; i < this.steps.length; i++) this.step(direction);
+    }
+
     search() {
       const all = schedules(this.design);
       const broken = all.filter((schedule) => play(this.design, schedule).outcome?.isBroken);
@@ -107,6 +112,7 @@
         /** @type {Board} */
         let shown;
         box.addEventListener('step', (event) => shown.step(/** @type {CustomEvent} */ (event).detail));
+        box.addEventListener('jump', (event) => shown.jump(/** @type {CustomEvent} */ (event).detail));
         /** @param {string} name */
         function choose(name) {
           buttons.forEach((button, i) => button.setAttribute('aria-pressed', String(names[i] === name)));

@@ -159,6 +159,9 @@ const TracePlayback = (() => {
       this.root.addEventListener('step', (event) =>
         this.go((this.i + /** @type {CustomEvent} */ (event).detail) % (this.last + 1)),
       );
+      this.root.addEventListener('jump', (event) =>
+        this.go(/** @type {CustomEvent} */ (event).detail > 0 ? this.last : 0),
+      );
       slider.addEventListener('input', () => this.go(+slider.value));
       speed.addEventListener('change', () => (this.rate = +speed.value));
       const scrub = (/** @type {MouseEvent} */ event) => {

@@ -47,6 +47,11 @@ export class Controls {
     playback.play(play);
   }
 
+  /** Goes to one end of the slider. @param {number} direction 1 or -1. */
+  jump(direction) {
+    return this.playback.seek(direction > 0 ? this.reach : this.playback.first);
+  }
+
   /** @param {KeyboardEvent} event */
   key(event) {
     if (event.altKey || event.ctrlKey || event.metaKey || clicked(event, 'select, input:not(.lv-track *)')) return;
@@ -54,8 +59,8 @@ export class Controls {
     const command = {
       ArrowLeft: () => playback.back(),
       ArrowRight: () => playback.step(),
-      Home: () => playback.seek(playback.first),
-      End: () => playback.seek(this.reach),
+      Home: () => this.jump(-1),
+      End: () => this.jump(1),
       ' ': clicked(event, 'button, summary') ? undefined : () => this.toggle(),
     }[event.key];
     if (!command) return;

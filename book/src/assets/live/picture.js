@@ -117,6 +117,7 @@ export class Picture {
     this.root.addEventListener('step', (event) =>
       /** @type {CustomEvent} */ (event).detail > 0 ? playback.step() : playback.back(),
     );
+    this.root.addEventListener('jump', (event) => this.controls.jump(/** @type {CustomEvent} */ (event).detail));
     this.part('views').addEventListener('click', (event) =>
       this.view(clicked(event, 'button')?.dataset.view === 'diagram'),
     );

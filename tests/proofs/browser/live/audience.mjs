@@ -4,7 +4,7 @@
 //
 // FOLDER is the book with all modules, as `cargo lab site` writes it.
 import assert from 'node:assert/strict';
-import { accessible, check, finish, must, open } from '../harness.mjs';
+import { accessible, check, done, finish, must, open } from '../harness.mjs';
 import { Reader } from './reader.mjs';
 import { liveRuns, serve } from './site.mjs';
 
@@ -87,6 +87,88 @@ for (const [name, selector, part] of PRESENTED) {
     await page.waitForFunction(() => !document.fullscreenElement && document.activeElement.textContent === 'Present');
   });
 }
+// Presses a key, and returns the HTML of `part` once it has changed.
+async function changeBy(key, part) {
+  const before = await part.innerHTML();
+  await page.keyboard.press(key);
+  await page.waitForFunction(([one, html]) => one.innerHTML !== html && !one.closest('[data-busy=true]'), [await part.elementHandle(), before]);
+  return part.innerHTML();
+}
+async function leave() {
+  await page.keyboard.press('Escape');
+  await page.waitForFunction(() => !document.fullscreenElement && !document.querySelector('.presented'));
+}
+for (const [name, selector, part] of [...PRESENTED, ['consistency.html', '#try-history', '.lh-rows']]) {
+  await check(`present: in ${name}, Home and End go to both ends, and a clicker steps from there`, async () => {
+    await page.goto(site.url(name));
+    const picture = page.locator(selector).first(), caption = picture.locator(part);
+    await picture.scrollIntoViewIfNeeded();
+    await caption.waitFor();
+    await present(selector);
+    // Now the picture isn't at its start, wherever it opens.
+    for (const key of ['PageDown', 'PageDown']) await changeBy(key, caption);
+
+    const start = await changeBy('Home', caption);
+    const end = await changeBy('End', caption);
+    assert.notEqual(await changeBy('PageUp', caption), start);
+    assert.equal(await changeBy('Home', caption), start);
+    assert.equal(await changeBy('End', caption), end);
+    await leave();
+  });
+}
+await check('present: Home rewinds a puzzle after "Show me", each time', async () => {
+  const reader = await visit('rpc/1-retry.html', 'add-twice'), start = await reader.now();
+  for (let times = 0; times < 2; times++) {
+    await reader.press('Show me');
+    await reader.passes(start);
+    await present('#try-add-twice');
+    await page.keyboard.press('Home');
+    await reader.has(`[data-now="${start}"][data-playing=false]`);
+    must(await reader.find('.lv-marks i').count(), 'the solution is gone');
+    await leave();
+  }
+});
+await check('present: Space and F5 start and pause the scan', async () => {
+  await page.goto(site.url('cache/3-eviction.html#try-scan'));
+  const button = page.locator('#try-scan .fg-controls button');
+  await button.waitFor();
+  await present('#try-scan');
+  for (const key of [' ', 'F5']) {
+    assert.equal(await changeBy(key, button), 'Pause');
+    assert.equal(await changeBy(key, button), 'Start the scan');
+  }
+  await leave();
+});
+await check('present: a recorded run that is drawn after Present gets the same size as one that was ready', async () => {
+  const late = await open('about:blank', { viewport: HALL });
+  // A run isn't drawn until its font has loaded.
+  await late.addInitScript(() => {
+    const { promise, resolve } = Promise.withResolvers();
+    document.fonts.load = () => promise;
+    window.loadFont = resolve;
+  });
+  await late.goto(site.url('lock/bugs.html'));
+  const player = late.locator('trace-player').first(), button = late.locator('trace-player + .present button').first();
+  const size = async () => {
+    await late.waitForFunction(() => document.fullscreenElement);
+    // A resize observer reports after the next frame's callbacks.
+    await late.evaluate(() => new Promise(requestAnimationFrame).then(() => new Promise(requestAnimationFrame)));
+    return (await player.boundingBox()).width;
+  };
+
+  await button.press('Enter');
+  const placeholder = await size();
+  await late.evaluate(() => window.loadFont());
+  await player.and(late.locator('[data-ready=yes]')).waitFor();
+  const first = await size();
+
+  await late.keyboard.press('Escape');
+  await late.waitForFunction(() => !document.fullscreenElement);
+  await button.press('Enter');
+  const second = await size();
+  must(first > placeholder && first > 0.95 * second, `${placeholder}, then ${first}, then ${second} px wide`);
+  await done(late);
+});
 await check('present: a menu opens at its node, and Escape closes only the menu', async () => {
   const reader = await visit('raft/README.html', 'raft'), disc = reader.find('.cl-disc').nth(1);
   await present('#try-raft');

@@ -90,6 +90,12 @@ export class Controls {
     return Boolean(control);
   }
 
+  /** Steps as far as possible. @param {number} by */
+  jump(by) {
+    this.play(false);
+    if (this.step(by)) this.jump(by);
+  }
+
   /** @param {boolean} isOn */
   play(isOn) {
     clearInterval(this.playing);
@@ -121,7 +127,7 @@ export class Controls {
       return html`<div class="fg-choice" role="radiogroup" aria-label="${label}">${label}<div>${options}</div></div>`;
     }
     const now = text(this.chosen[name]);
-    return html`${play && html`<button type="button">${this.playing ? 'Pause' : play}</button>`}
+    return html`${play && html`<button type="button" data-do="play">${this.playing ? 'Pause' : play}</button>`}
       <label class="fg-slider">${label} <b aria-hidden="true">${now}</b>
       <input type="range" name="${name}" max="${valuesOf(control).length - 1}" aria-valuetext="${now}">
       ${band(control)}</label>`;

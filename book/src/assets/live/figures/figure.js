@@ -68,6 +68,7 @@ export class Figure {
     </div>`);
     this.controls = new Controls(find(this.root, 'form'), design.controls, () => this.refresh());
     this.root.addEventListener('step', (event) => this.step(/** @type {CustomEvent} */ (event).detail));
+    this.root.addEventListener('jump', (event) => this.controls.jump(/** @type {CustomEvent} */ (event).detail));
     this.root.addEventListener('click', (event) => this.point(event));
     this.root.addEventListener('mousemove', (event) => event.buttons === 1 && this.point(event));
     find(this.root, '.fg-review').addEventListener('click', (event) => clicked(event, 'button') && this.showMistake());
