@@ -220,15 +220,19 @@ ${grid}<path class="lc-axis" d="M${left} 18V${base - 44}H${width - 8}"/>${xTicks
       box.append(set, says, answer);
       this.append(box);
       addEventListener('beforeprint', () => ((answer.hidden = false), (answer.open = true)));
-      set.addEventListener('change', (event) => {
-        const at = Number(/** @type {HTMLInputElement} */ (event.target).value),
-          good = at === right;
+      const showVerdict = () => {
+        const at = labels.findIndex((label) => label.querySelector(':checked'));
+        if (at < 0) return;
+        const good = at === right;
         labels.forEach((label, i) => label.classList.toggle('lq-right', good && i === at));
         labels[at].classList.toggle('lq-wrong', !good);
         says.innerHTML = `<strong>${good ? '✓ Right.' : '✕ Not quite. Try again, or read the answer.'}</strong>`;
         answer.hidden = false;
         if (good) answer.open = true;
-      });
+      };
+      set.addEventListener('change', showVerdict);
+      // After Back, a browser restores the reader's choice without a `change` event.
+      addEventListener('pageshow', showVerdict);
     }
   }
 

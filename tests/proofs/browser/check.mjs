@@ -200,6 +200,16 @@ async function chartsAndQuestions() {
     await page.keyboard.press('ArrowRight');
     must(page.url() === charts, 'the page turned');
   });
+  await check('quiz: after Back, it has a verdict if and only if an option is selected', async () => {
+    for (const [option, verdict] of [[0, /Not quite/], [1, /Right/]]) {
+      await page.locator('lab-quiz input').nth(option).check();
+      await page.goto(figures);
+      await page.goBack();
+      const isRestored = await page.locator('lab-quiz input').nth(option).isChecked();
+      await page.locator('.lq-says').filter({ hasText: isRestored ? verdict : /^$/ }).waitFor({ state: 'attached' });
+      assert.equal(await page.locator('lab-quiz details').isVisible(), isRestored);
+    }
+  });
   await done(page);
 }
 
