@@ -1,4 +1,5 @@
 // The pages "Practice" and "Print an exam". The answers come from the solvers, which read the page.
+import assert from 'node:assert/strict';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { THEMES, accessible, check, done, must, open, printedPages } from './harness.mjs';
@@ -35,6 +36,28 @@ async function problems(url) {
     await visit('clocks', 7);
     must((await answer(page, 0, '9 9 9')).includes('because'), 'no explanation');
     must((await answer(page, 0, '&lt')).includes(`"&lt" isn't a number`), 'the answer was read as HTML');
+  });
+  await check('practice: the problem and a draft survive a link to a heading, Back, a reload and a chapter', async () => {
+    const field = problem.getByRole('textbox').first();
+    const toChapters = async () => {
+      await page.getByRole('link', { name: 'the matching chapter' }).click();
+      await page.waitForFunction(() => location.hash === '#ring/42');
+    };
+    const trips = [
+      [toChapters, () => page.evaluate(() => new Promise((resolve) => { addEventListener('popstate', () => resolve()); history.back(); }))],
+      [toChapters, () => page.reload()],
+      [() => page.getByRole('link', { name: 'Hash ring, stage 1' }).click(), () => page.waitForURL(/1-ring/), () => page.goBack()],
+    ];
+    await visit('ring', 42);
+    for (const [i, steps] of trips.entries()) {
+      await field.fill(`draft ${i}`);
+      for (const step of steps) await step();
+      await heading(42).waitFor();
+      assert.equal(await field.inputValue(), `draft ${i}`);
+    }
+
+    await visit('ring', 43);
+    assert.equal(await field.inputValue(), '');
   });
   await check('practice: a new problem has an address, and a wrong address is reported', async () => {
     await page.getByLabel('Kind of problem').selectOption('ring');

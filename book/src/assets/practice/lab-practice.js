@@ -7,11 +7,25 @@
 
   const newSeed = () => 1 + Math.floor(Math.random() * 999_999);
 
-  /** @param {Element} parent @param {PracticeQuestion} question @param {number} i */
-  function addQuestion(parent, question, i) {
+  /**
+   * Keeps what the reader types for as long as the tab is open, because they may go to read a chapter and come back.
+   * @param {HTMLInputElement} input @param {string} key
+   */
+  function keepDraft(input, key) {
+    try {
+      input.value = sessionStorage.getItem(key) ?? '';
+      input.addEventListener('input', () => sessionStorage.setItem(key, input.value));
+    } catch {
+      // The browser forbids storage, so the draft only lasts as long as its field.
+    }
+  }
+
+  /** @param {Element} parent @param {PracticeQuestion} question @param {number} i @param {string} address */
+  function addQuestion(parent, question, i, address) {
     const form = add(parent, 'form');
     const row = add(form, 'div', { className: 'lp-row' });
     const input = addField(row, lettered(question.prompt, i));
+    keepDraft(input, `lab-practice/${address}/${i}`);
     add(row, 'button', { textContent: 'Check' });
     const says = add(form, 'p', { role: 'status' });
     input.oninput = () => says.replaceChildren();
@@ -31,6 +45,8 @@
   class LabPractice extends HTMLElement {
     select = document.createElement('select');
     problem = document.createElement('div');
+    /** The `KIND/SEED` of the problem on the page, or '' if there's none. */
+    address = '';
 
     connectedCallback() {
       const row = add(start(this), 'div', { className: 'lp-row' });
@@ -45,25 +61,34 @@
     }
 
     follow() {
-      const address = location.hash.slice(1);
-      const isHeading = !!document.getElementById(address);
-      if (isHeading && this.problem.hasChildNodes()) return;
-      this.problem.replaceChildren();
-      if (isHeading || !address) return this.show(Practice.kinds[0], 1);
-      const [, id, seed = 1] = address.toLowerCase().match(/^(\w+)(?:\/(\d{1,15}))?\/?$/) ?? [];
+      const hash = location.hash.slice(1);
+      const isHeading = !!document.getElementById(hash);
+      // The browser has scrolled to the heading. A reload or a copied address should still give the problem.
+      if (isHeading && this.address) return history.replaceState(null, '', `#${this.address}`);
+      if (isHeading || !hash) return this.show(Practice.kinds[0], 1);
+
+      const [, id, seed = 1] = hash.toLowerCase().match(/^(\w+)(?:\/(\d{1,15}))?\/?$/) ?? [];
       const kind = Practice.kinds.find((one) => one.id === id);
       if (kind) return this.show(kind, Number(seed));
+
+      this.address = '';
+      this.problem.replaceChildren();
       const textContent = 'This URL should end in something like #ring/42. Press "New problem" to get a problem.';
       add(this.problem, 'p', { role: 'alert', textContent });
     }
 
     /** @param {PracticeKind<unknown>} kind @param {number} seed */
     show(kind, seed) {
+      const address = `${kind.id}/${seed}`;
+      if (address === this.address) return;
+      this.address = address;
+
       const problem = Practice.problem(kind, seed);
+      this.problem.replaceChildren();
       this.select.value = kind.id;
       add(this.problem, 'h2', { textContent: `${kind.title}, problem ${seed}` });
       addStatement(this.problem, problem);
-      problem.questions.forEach((question, i) => addQuestion(this.problem, question, i));
+      problem.questions.forEach((question, i) => addQuestion(this.problem, question, i, address));
     }
   }
 
