@@ -61,7 +61,7 @@ const TracePlayback = (() => {
     /**
      * @param {HTMLElement} root
      * @param {Trace} trace
-     * @param {{said: string[], broken: string}} texts
+     * @param {{said: string[], broken: string}} texts `said` is plain text, and `broken` is HTML.
      * @param {string} id
      */
     constructor(root, trace, texts, id) {
@@ -266,7 +266,7 @@ const TracePlayback = (() => {
       const broken = this.$('.tp-broken'),
         now = i >= this.run.broken;
       broken.hidden = !now;
-      broken.textContent = now ? this.texts.broken : '';
+      broken.innerHTML = now ? this.texts.broken : '';
       this.root.classList.toggle('tp-is-broken', now);
       const range = /** @type {HTMLInputElement} */ (this.$('input'));
       range.valueAsNumber = i;

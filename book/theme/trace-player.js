@@ -61,14 +61,17 @@
   };
 
   /**
-   * Names the broken invariant, and puts the records in its reason into words.
+   * Names the broken invariant, puts the records in its reason into words, and shows quoted names as code.
    * @param {HTMLElement} figure
    * @param {string} lab
    */
   const wordVerdict = (figure, lab) => {
-    const [verdict, reason] = figure.querySelector('.trace-violation')?.childNodes ?? [];
-    if (verdict) verdict.textContent = TraceRun.named(verdict.textContent ?? '');
-    if (reason) reason.textContent = TraceLabs.withoutRecords(lab, reason.textContent ?? '');
+    const line = figure.querySelector('.trace-violation');
+    if (!line) return;
+
+    const [verdict, ...rest] = [...line.childNodes].map((node) => node.textContent ?? '');
+    const reason = esc(TraceLabs.withoutRecords(lab, rest.join(''))).replace(/`([^`]*)`/g, '<code>$1</code>');
+    line.innerHTML = `<strong>${esc(TraceRun.named(verdict))}</strong>${reason}`;
   };
 
   class TracePlayer extends HTMLElement {
@@ -152,7 +155,7 @@
       figure.addEventListener('trace-event', (event) =>
         items.forEach((li, i) => li.classList.toggle('tp-now', i === /** @type {CustomEvent} */ (event).detail)),
       );
-      const player = new TracePlayback(root, trace, { said, broken: broken ? broken.textContent : '' }, `tp${++made}`);
+      const player = new TracePlayback(root, trace, { said, broken: broken?.innerHTML ?? '' }, `tp${++made}`);
       list.addEventListener('click', (event) => {
         const item = /** @type {Element} */ (event.target).closest('li');
         if (item) player.go(items.indexOf(item));

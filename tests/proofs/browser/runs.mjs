@@ -63,6 +63,12 @@ async function cardsOfRuns(book) {
     must(texts.length > 0 && !texts.some((text) => RECORD.test(text)), texts.join('\n'));
     await done(paper);
   });
+  await check('player: a verdict shows a quoted name as code', async () => {
+    await show(page, figures.get('lock/d4-bug'));
+    const verdicts = await page.locator('.tp-broken, .trace-violation').allTextContents();
+    must(!verdicts.join().includes('`'), verdicts.join('\n'));
+    must((await page.locator('.tp-broken code').allTextContents()).includes('job'), 'the name is not code');
+  });
   await check('player: the nodes are the cards of the live picture, and their fields show only on request', async () => {
     for (const name of ['raft/g14a-bug', 'lock/d4-bug', 'two-phase-commit/blocked']) {
       await show(page, figures.get(name));
