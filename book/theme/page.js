@@ -1,4 +1,4 @@
-// Adds to mdBook's page what `page.css` and `text.css` cannot add: a few classes and labels.
+// Adds to mdBook's page what `page.css` and `text.css` cannot add: a few classes and labels, and our listings.
 'use strict';
 (() => {
   /** @param {string} tag @param {string} text */
@@ -17,11 +17,36 @@
   for (const quote of document.querySelectorAll('main > blockquote'))
     quote.classList.toggle('checkpoint', quote.textContent.trim().startsWith('Checkpoint'));
 
+  /** A line of code that wraps below its own indentation. @param {string} text */
+  function codeLine(text) {
+    const line = Object.assign(element('span', text), { className: 'line' });
+    line.style.setProperty('--indent', `${text.length - text.trimStart().length}ch`);
+    return line;
+  }
+
+  /** mdBook handles a click on any button with this markup, but only hides the tooltips of its own. */
+  function copyButton() {
+    const button = Object.assign(element('button', ''), { className: 'clip-button', title: 'Copy to clipboard' });
+    const tooltip = Object.assign(element('i', ''), { className: 'tooltiptext' });
+    button.ariaLabel = button.title;
+    button.append(tooltip);
+    button.addEventListener('mouseout', () => {
+      button.classList.remove('tooltipped');
+      tooltip.replaceChildren();
+    });
+
+    const buttons = Object.assign(element('div', ''), { className: 'buttons' });
+    buttons.append(button);
+    return buttons;
+  }
+
   // Our solutions arrive as scripts, which keeps them out of the search index. mdBook only highlights its own listings.
   for (const script of document.querySelectorAll('script.solution')) {
-    const code = Object.assign(element('code', script.textContent), { className: 'language-rust' });
+    const code = Object.assign(element('code', ''), { className: 'language-rust' });
+    for (const line of script.textContent.trimEnd().split('\n')) code.append(codeLine(line), '\n');
+
     const listing = Object.assign(element('pre', ''), { className: 'solution' });
-    listing.append(code);
+    listing.append(copyButton(), code);
     script.replaceWith(listing);
     window.hljs.highlightBlock(code);
   }

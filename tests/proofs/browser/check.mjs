@@ -43,6 +43,32 @@ async function ourSolution(book) {
       await done(page);
     });
   }
+  await check('our solution: it never scrolls sideways, and on a phone it is as wide as other listings', async () => {
+    const page = await open('about:blank');
+    for (const [name, width] of [['raft/6-stable-leader', 1280], ['message-log/3-replication', 1280], ['lock/3-fencing', 390]]) {
+      await page.setViewportSize({ width, height: 800 });
+      await page.goto(pageOf(book, `${name}.html`));
+      for (const summary of await page.locator('details:has(.solution) > summary').all()) await summary.click();
+      const overflows = await page.locator('.solution > code').evaluateAll((all) => all.map((code) => code.scrollWidth - code.clientWidth));
+      assert.deepEqual(new Set(overflows), new Set([0]), name);
+    }
+    const [ours, other] = await Promise.all(['pre.solution', 'main > pre'].map((selector) => page.locator(selector).first().boundingBox()));
+    assert.deepEqual([ours.x, ours.width], [other.x, other.width]);
+    await done(page);
+  });
+  await check('our solution: its button copies the lines as they are', async () => {
+    const page = await open(pageOf(book, 'lock/3-fencing.html'));
+    // mdBook copies by selecting the text in a hidden field.
+    await page.evaluate(() => addEventListener('copy', () => (window.copied = document.activeElement.value)));
+    await page.locator('details:has(.solution) > summary').first().click();
+    for (const listing of await page.locator('pre.solution:visible').all()) {
+      await listing.hover();
+      await listing.getByRole('button', { name: 'Copy to clipboard' }).click();
+      assert.equal((await page.evaluate(() => window.copied)).trimEnd(), (await listing.locator('code').textContent()).trimEnd());
+    }
+    assert.match(await page.evaluate(() => window.copied), /^\/\/ solutions\/lock\/.*\n\n/);
+    await done(page);
+  });
   await check("our solution: the search index has the chapter's text, but not the code", async () => {
     const index = fs.readFileSync(path.join(book, fs.readdirSync(book).find((name) => name.startsWith('searchindex'))), 'utf8');
     must(index.includes('Number the holders'), "the chapter isn't in the index");
