@@ -73,7 +73,13 @@ interface Window {
   hljs: { highlightBlock(code: Element): void };
   elasticlunr?: { Index: { prototype: SearchIndex } };
 }
+interface SearchSection {
+  title: string;
+  body: string;
+  breadcrumbs: string;
+}
 interface SearchIndex {
-  documentStore: { docs: Record<string, { title: string; body: string; breadcrumbs: string }> };
+  documentStore: { docs: Record<string, SearchSection> };
+  updateDoc(section: SearchSection): void;
   search(this: SearchIndex, query: string, options: object): { ref: string; score: number }[];
 }

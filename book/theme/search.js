@@ -7,6 +7,12 @@
   const exactly = (/** @type {string} */ word) => word.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
   const asWord = (/** @type {string} */ pattern) => new RegExp(`(?<!\\w)(?:${pattern})(?!\\w)`, 'gi');
 
+  /** Removes the passages that `tests/tools/figures/src/spoilers.rs` has marked. @param {SearchIndex} book */
+  function removeSpoilers(book) {
+    for (const section of Object.values(book.documentStore.docs))
+      if (section.body.includes('⟦')) book.updateDoc({ ...section, body: section.body.replace(/⟦[^⟧]*⟧/g, '') });
+  }
+
   /** The pattern of a word in which one letter is wrong, missing, extra or swapped. @param {string} word */
   function nearly(word) {
     if (!/^[a-z]{5,30}$/i.test(word)) return exactly(word);
@@ -39,8 +45,8 @@
   }
 
   /**
-   * First come the sections with the very phrase in their heading, then those with it in their text, led by the
-   * glossary, and then those with the most words. Equals keep their order.
+   * First come the sections with the very phrase in their heading, led by a lab or a page of that name. Then come those
+   * with it in their text, led by the glossary, and then those with the most words. Equals keep their order.
    * @param {SearchIndex} book @param {string[]} words @param {{ref: string, score: number}[]} found
    * @param {object} options
    */
@@ -49,7 +55,8 @@
     const sectionsOf = words.map((word) => new Set(inIndex.call(book, word, options).map(({ ref }) => ref)));
     const rank = (/** @type {string} */ ref) => {
       const { title, body, breadcrumbs } = book.documentStore.docs[ref];
-      if (title.match(phrase)) return words.length + 3;
+      const [topPage, ...below] = breadcrumbs.split(' » ');
+      if (title.match(phrase)) return words.length + (below.length === 1 && topPage.match(phrase) ? 4 : 3);
       if (words.length > 1 && body.match(phrase)) return words.length + (breadcrumbs.startsWith('Glossary') ? 2 : 1);
       return sectionsOf.filter((sections) => sections.has(ref)).length;
     };
@@ -57,6 +64,8 @@
   }
 
   index.search = function search(query, options) {
+    removeSpoilers(this);
+
     let words = query.split(/\s+/).filter(Boolean);
     let found = inIndex.call(this, query, options);
     if (!found.length) found = inText(this.documentStore, words);
@@ -67,9 +76,15 @@
     return ranked(this, words, found, options);
   };
 
-  // A result in the glossary leads only to a letter, so go on to the term. Its other names follow it in brackets.
   const sought = new URLSearchParams(location.search).get('highlight')?.toLowerCase();
   if (!sought) return;
+
+  // mdBook has marked the matches. Those in the result's section may be collapsed.
+  let part = document.getElementById(location.hash.slice(1))?.nextElementSibling;
+  for (; part && !part.matches('h1, h2, h3'); part = part.nextElementSibling)
+    if (part.matches('details:has(> :not(summary) mark):not(:has(> .spoiler))')) part.toggleAttribute('open', true);
+
+  // A result in the glossary leads only to a letter, so go on to the term. Its other names follow it in brackets.
   const terms = [...document.querySelectorAll('.letters ~ p > b[id]')];
   const otherNames = (/** @type {Element} */ term) =>
     term.parentElement?.textContent.match(/^[^:(]*\(([^)]*)/)?.[1] ?? '';

@@ -7,6 +7,7 @@ import { check, done, must, open, printedPages } from './harness.mjs';
 
 const FOUND_IN = {
   '2PC': 'two-phase-commit/README', 'consistent hashing': 'hash-ring/', idempotency: 'rpc/', accessibility: 'accessibility',
+  'two-phase commit': 'two-phase-commit/README', 'exactly-once': 'rpc/README',
   linearisability: 'consistency', quorom: 'foundations/quorums', fencnig: 'lock/',
   'idempotency key': 'glossary', 'cache stampede': 'glossary', 'circuit breaker': 'glossary',
 };
@@ -44,6 +45,35 @@ export async function reading(book) {
     await page.locator('#split-brain:target').waitFor();
     await visit('glossary.html', '?highlight=cache%20stampede#t');
     await page.locator('#thundering-herd:target').waitFor();
+  });
+  const search = async (words) => {
+    await visit('install.html', `?search=${encodeURIComponent(words)}`);
+    await page.getByText(`for '${words}'`).waitFor();
+    return page.locator('#mdbook-searchresults li');
+  };
+  await check('search: it doesn’t find or quote our solution, a bug’s diff or the short course’s boxes', async () => {
+    const results = await search('take_effect');
+    assert.doesNotMatch((await results.allInnerTexts()).join(), /right before it changes|turns old holders away|[⟦⟧]/);
+    const links = await results.locator('a').evaluateAll((all) => all.map((one) => one.href));
+    must(links.length, 'the task is not found');
+    for (const link of links) {
+      await page.goto(link);
+      must(await page.locator('main mark:visible').count(), `${link} shows no match`);
+      assert.equal(await page.locator('details[open]:has(> .spoiler)').count(), 0);
+    }
+
+    assert.ok(fs.readFileSync(path.join(book, 'lock/bugs.html'), 'utf8').includes('unlock_request'));
+    assert.equal(await (await search('unlock_request')).locator('a[href*="bugs.html"]').count(), 0);
+  });
+  await check('search: a match in a collapsed aside is shown, also after Back', async () => {
+    await (await search('Redlock')).locator('a[href*="4-replicated"][href$="#questions"]').click();
+    const match = page.locator('#questions ~ details > :not(summary) mark').first();
+    await match.waitFor();
+
+    await visit('install.html');
+    await page.goBack();
+    await match.waitFor();
+    assert.equal(await page.locator('details[open]:has(> .spoiler)').count(), 0);
   });
   await check('a stage names its lab, and has its points and files at its first task', async () => {
     for (const name of pagesOf(book).filter((one) => /^[\w-]+\/\d+-/.test(one))) {

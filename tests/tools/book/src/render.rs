@@ -4,8 +4,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use lab_figures::opening;
 use lab_figures::short::Course;
+use lab_figures::{opening, spoilers};
 use mdbook_driver::MDBook;
 use mdbook_driver::config::Config;
 use mdbook_driver::errors::Error;
@@ -67,14 +67,16 @@ fn render_pages(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     let out = std::path::absolute(out)?;
     let mut config = Config::from_disk(book.join("book.toml"))?;
     config.update_from_env()?;
-    // Stock mdBook runs this preprocessor through cargo. Turn it off, and call it directly.
+    // Stock mdBook runs these preprocessors through cargo. Turn them off, and call them directly.
     config.set("preprocessor.figures.renderers", Vec::<String>::new())?;
+    config.set("preprocessor.spoilers.renderers", Vec::<String>::new())?;
     let mut driver = MDBook::load_with_config(book, config)?;
 
     let errors = preprocess(&mut driver)?;
 
     let html = HtmlHandlebars::new();
     let (mut pages, preprocessed) = driver.preprocess_book(&html)?;
+    pages.for_each_chapter_mut(|page| page.content = spoilers::mark(&page.content));
     // Keep `README.md` as `README.html`, where links expect it, even if an instructor's `book.toml`
     // lets mdBook rename the page.
     pages.for_each_chapter_mut(|page| page.path = page.source_path.clone().or(page.path.take()));

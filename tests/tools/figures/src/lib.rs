@@ -6,6 +6,7 @@
 //!
 //! It also expands the directives that quote types, signatures, invariants and our solutions.
 //! [`short`] adds the short course, and [`opening`] puts the lab's name on each of its pages.
+//! [`spoilers`] is a second pass, which keeps solutions and hints out of the search results.
 //!
 //! This crate is separate from `lab-book`, so that a plain `mdbook build` only has to compile the
 //! simulator for it.
@@ -18,6 +19,7 @@ pub mod short;
 mod signature;
 mod solution;
 mod source;
+pub mod spoilers;
 mod types;
 
 use serde_json::Value;

@@ -1,8 +1,11 @@
 //! The preprocessor that a plain `mdbook build` runs. It reads `[context, book]` as JSON from
 //! stdin, and writes the modified book to stdout.
+//!
+//! `book.toml` runs it twice: before mdBook expands the includes, and afterward with the argument
+//! `spoilers`.
 
-use lab_figures::opening;
 use lab_figures::short::Course;
+use lab_figures::{opening, spoilers};
 use serde::Deserialize;
 use serde_json::Value;
 use std::error::Error;
@@ -13,7 +16,7 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     // mdBook first calls us with `supports RENDERER`. We support them all, because any page can
     // contain HTML.
-    if std::env::args().nth(1).is_some() {
+    if has_argument("supports") {
         return ExitCode::SUCCESS;
     }
 
@@ -26,6 +29,10 @@ fn main() -> ExitCode {
     }
 }
 
+fn has_argument(word: &str) -> bool {
+    std::env::args().skip(1).any(|argument| argument == word)
+}
+
 fn preprocess() -> Result<(), Box<dyn Error>> {
     let (context, mut book): (Value, Value) = serde_json::from_reader(io::stdin().lock())?;
     let root = context["root"]
@@ -34,9 +41,26 @@ fn preprocess() -> Result<(), Box<dyn Error>> {
     let source_dir = context["config"]["book"]["src"].as_str().unwrap_or("src");
     let source_dir = Path::new(root).join(source_dir);
 
-    process_chapters(&mut book, &source_dir, &Course::read(&source_dir)?)?;
+    if has_argument("spoilers") {
+        mark_spoilers(&mut book);
+    } else {
+        process_chapters(&mut book, &source_dir, &Course::read(&source_dir)?)?;
+    }
     println!("{book}");
     Ok(())
+}
+
+/// Walks the book's JSON, and marks the spoilers of every chapter in it.
+fn mark_spoilers(node: &mut Value) {
+    if let Some(text) = node["content"].as_str() {
+        node["content"] = spoilers::mark(text).into();
+    }
+
+    match node {
+        Value::Array(items) => items.iter_mut().for_each(mark_spoilers),
+        Value::Object(fields) => fields.values_mut().for_each(mark_spoilers),
+        _ => {}
+    }
 }
 
 /// Walks the book's JSON, and rewrites the content of every chapter in it.

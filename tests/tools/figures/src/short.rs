@@ -16,6 +16,7 @@
 mod body;
 mod step;
 
+use crate::spoilers::{END, START};
 use body::Body;
 use std::fs;
 use std::path::Path;
@@ -142,8 +143,10 @@ impl Course {
 }
 
 /// Wraps `markdown` in a `<div>`. Without the blank lines, it wouldn't be rendered as Markdown.
+///
+/// A search leaves the text out, because the full view hides it, and it may give a bug away.
 fn div(attributes: &str, markdown: &str) -> String {
-    format!("<div {attributes}>\n\n{markdown}\n\n</div>\n")
+    format!("<div {attributes}>{START}\n\n{markdown}\n\n{END}</div>\n")
 }
 
 #[cfg(test)]

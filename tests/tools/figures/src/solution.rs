@@ -5,7 +5,7 @@
 //! A search result mustn't give a solution away, and mdBook indexes everything on a page except
 //! scripts and styles. That's why the code goes into a `<script type="text/plain">`.
 //! `book/theme/page.js` turns it into an ordinary listing, and without JavaScript, `text.css` shows
-//! the element itself.
+//! the element itself. [`crate::spoilers`] takes care of the text around the code.
 
 use crate::declaration::{self, indentation, simplify};
 use crate::signature::find_functions;
