@@ -71,15 +71,12 @@ type TraceRunData = InstanceType<typeof TraceRun.Run>;
 declare const path_to_root: string | undefined;
 interface Window {
   hljs: { highlightBlock(code: Element): void };
-  elasticlunr?: { Index: { prototype: SearchIndex } };
-}
-interface SearchSection {
-  title: string;
-  body: string;
-  breadcrumbs: string;
+  elasticlunr?: { Index: { prototype: SearchIndex }; tokenizer(text: string): string[] };
 }
 interface SearchIndex {
-  documentStore: { docs: Record<string, SearchSection> };
-  updateDoc(section: SearchSection): void;
+  documentStore: { docs: Record<string, { title: string; body: string; breadcrumbs: string }> };
+  /** The sections that have each token, by field. */
+  index: Record<string, { removeToken(token: string, ref: string): void }>;
+  pipeline: { run(words: string[]): string[] };
   search(this: SearchIndex, query: string, options: object): { ref: string; score: number }[];
 }

@@ -1,16 +1,28 @@
-// Improves mdBook's search. Its index knows no phrases, no frequent words ("after", "who") and no other spellings.
+// Improves mdBook's search. Its index knows no phrases, no frequent words ("after", "who") and no other spellings, and
+// it contains our solutions and hints.
 'use strict';
 (() => {
-  const index = window.elasticlunr && window.elasticlunr.Index.prototype;
-  if (!index) return;
+  if (!window.elasticlunr) return;
+  const { elasticlunr } = window;
+  const SPOILER = /⟦[^⟧]*⟧/g;
+  const index = elasticlunr.Index.prototype;
   const inIndex = index.search;
   const exactly = (/** @type {string} */ word) => word.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
   const asWord = (/** @type {string} */ pattern) => new RegExp(`(?<!\\w)(?:${pattern})(?!\\w)`, 'gi');
 
   /** Removes the passages that `tests/tools/figures/src/spoilers.rs` has marked. @param {SearchIndex} book */
   function removeSpoilers(book) {
-    for (const section of Object.values(book.documentStore.docs))
-      if (section.body.includes('⟦')) book.updateDoc({ ...section, body: section.body.replace(/⟦[^⟧]*⟧/g, '') });
+    const tokensOf = (/** @type {string} */ text) => book.pipeline.run(elasticlunr.tokenizer(text));
+    for (const [ref, section] of Object.entries(book.documentStore.docs)) {
+      const spoilers = section.body.match(SPOILER);
+      if (!spoilers) continue;
+
+      section.body = section.body.replace(SPOILER, '');
+      const kept = new Set(tokensOf(`${section.breadcrumbs} ${section.body}`));
+      const removed = tokensOf(spoilers.join(' ')).filter((token) => !kept.has(token));
+      // mdBook's index also lists the words of a section's text under its breadcrumbs.
+      for (const field of Object.values(book.index)) for (const token of removed) field.removeToken(token, ref);
+    }
   }
 
   /** The pattern of a word in which one letter is wrong, missing, extra or swapped. @param {string} word */

@@ -66,7 +66,7 @@ export async function reading(book) {
     assert.equal(await (await search('unlock_request')).locator('a[href*="bugs.html"]').count(), 0);
   });
   await check('search: a match in a collapsed aside is shown, also after Back', async () => {
-    await (await search('Redlock')).locator('a[href*="4-replicated"][href$="#questions"]').click();
+    await (await search('Redlock controversial')).locator('a[href*="4-replicated"][href$="#questions"]').click();
     const match = page.locator('#questions ~ details > :not(summary) mark').first();
     await match.waitFor();
 
