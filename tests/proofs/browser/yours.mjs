@@ -269,7 +269,7 @@ async function skippedMoves() {
 
     await learner.follows(saveSlowTimer);
     assert.match(await warning.innerText(), /One move was no longer possible.* Skipped: Drop a message from \S+ to \S+ at \d+ ms\./s);
-    assert.match(await learner.find('.lv-note').innerText(), /check that they still hit the messages you meant/);
+    assert.match(await learner.find('.lv-note').innerText(), /check that they still hit the right messages/);
     assert.deepEqual(await counts(), [1, 1, 1]);
 
     await learner.seek(0);

@@ -78,9 +78,7 @@ export class Controls {
     patch(find(this.root, '.lv-main'), playing ? html`${icon('pause')}Pause` : html`${icon('play')}Play`);
     patch(
       find(this.root, '.lv-marks'),
-      html`${frame.run.moves
-        .filter((move) => timeOf(move) >= first && timeOf(move) <= this.reach)
-        .map(mark)}`,
+      html`${frame.run.moves.filter((move) => timeOf(move) >= first && timeOf(move) <= this.reach).map(mark)}`,
     );
     find(this.root, '.lv-clock').textContent = clock(frame.now);
     // The thumb stays under the reader's finger until its frame has come.

@@ -38,11 +38,10 @@ export const badLinkNote = (frame, reason) =>
   aboutMoment(frame, html`<p class="lv-warning"><b>Can’t open the link.</b> ${reason}</p>`);
 
 /** @param {Frame} frame A frame whose moves were made with other code. */
-export const otherCodeNote = (frame) =>
-  aboutRun(
-    frame,
-    html`<p>Your moves keep their times when the code changes, so check that they still hit the messages you meant.</p>`,
-  );
+export const otherCodeNote = (frame) => {
+  const text = 'Your moves keep their times when the code changes, so check that they still hit the right messages.';
+  return aboutRun(frame, html`<p>${text}</p>`);
+};
 
 /**
  * Lists the moves that weren't possible at their time. Without them, a run can miss a bug that's still there.

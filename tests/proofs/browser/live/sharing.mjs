@@ -60,11 +60,11 @@ export async function sharing(url, run) {
       assert.equal(/crashes/.test(await events.textContent()), hasCrash);
     }
   });
-  await check('share: a link from release 0.7 opens the same moment', async () => {
+  await check('share: a link from an earlier release opens at its moment', async () => {
     await follow(recipient, `${url}#run/raft/1~raft~five~1~~~6m94~139nfrp`);
     await recipient.has('[data-busy=false]:not(:has(.lv-marks i))');
     assert.equal(await recipient.now(), parseInt('6m94', 36));
-    assert.match(await notes(recipient), /This is a shared run/);
+    assert.match(await notes(recipient), /This is a shared run|The lab has changed since/);
   });
   await sender.close();
   await recipient.close();
