@@ -1,10 +1,11 @@
 // Improves mdBook's search. Its index knows no phrases, no frequent words ("after", "who") and no other spellings, and
-// it contains our solutions and hints.
+// it contains our solutions, our hints and the events of recorded runs.
 'use strict';
 (() => {
   if (!window.elasticlunr) return;
   const { elasticlunr } = window;
-  const SPOILER = /⟦[^⟧]*⟧/g;
+  /** A marked passage, with any recorded runs in it, which have brackets of their own. */
+  const SPOILER = /⟦[^⟦⟧]*(?:⟦[^⟦⟧]*⟧[^⟦⟧]*)*⟧/g;
   const index = elasticlunr.Index.prototype;
   const inIndex = index.search;
   const exactly = (/** @type {string} */ word) => word.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
@@ -12,7 +13,8 @@
 
   /** Removes the passages that `tests/tools/figures/src/spoilers.rs` has marked. @param {SearchIndex} book */
   function removeSpoilers(book) {
-    const tokensOf = (/** @type {string} */ text) => book.pipeline.run(elasticlunr.tokenizer(text));
+    // A recorded run repeats a few words hundreds of times, so each word is only stemmed once.
+    const tokensOf = (/** @type {string} */ text) => book.pipeline.run([...new Set(elasticlunr.tokenizer(text))]);
     for (const [ref, section] of Object.entries(book.documentStore.docs)) {
       const spoilers = section.body.match(SPOILER);
       if (!spoilers) continue;

@@ -65,6 +65,13 @@ export async function reading(book) {
     assert.ok(fs.readFileSync(path.join(book, 'lock/bugs.html'), 'utf8').includes('unlock_request'));
     assert.equal(await (await search('unlock_request')).locator('a[href*="bugs.html"]').count(), 0);
   });
+  await check('search: it doesn’t quote the events of a recorded run, inside a solution or not', async () => {
+    const results = await search('sends');
+    // The index has arrived by now, and the search has cleaned it.
+    const left = await page.evaluate(() => Object.values(window.search.index.documentStore.docs).filter(({ body }) => /[⟦⟧]|\d\.\d{3} ms: /.test(body)));
+    must(await results.count(), 'the word is not found');
+    assert.deepEqual(left.map(({ breadcrumbs }) => breadcrumbs), []);
+  });
   await check('search: a match in a collapsed aside is shown, also after Back', async () => {
     await (await search('Redlock controversial')).locator('a[href*="4-replicated"][href$="#questions"]').click();
     const match = page.locator('#questions ~ details > :not(summary) mark').first();

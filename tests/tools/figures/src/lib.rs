@@ -32,12 +32,13 @@ const TRACES: &str = "assets/traces/";
 /// On a bug's page, this starts the name and hints of its *hunt*, an exercise in finding that bug.
 const HUNT_MARKER: &str = "<!-- hunt";
 
-/// Renders the trace at `path` as a list of its events. `name` identifies it on the page, as in
-/// `lock/d4`.
+/// Renders the trace at `path` as a list of its events, which the book's search skips. `name`
+/// identifies it on the page, as in `lock/d4`.
 pub fn render_trace(name: &str, path: &Path) -> Result<String, String> {
     let text = fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))?;
     let trace = Trace::from_json(&text).map_err(|error| format!("{}: {error}", path.display()))?;
-    Ok(figure(&without_nested_fields(trace), name))
+    let html = figure(&without_nested_fields(trace), name);
+    Ok(spoilers::mark_run(&html))
 }
 
 /// Drops nested values from the state changes of each event, because they're unreadable in a line

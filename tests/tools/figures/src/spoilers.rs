@@ -25,6 +25,13 @@ pub fn mark(page: &str) -> String {
         .collect()
 }
 
+/// Marks the content of a recorded run's `<div>`, which the page hides or collapses as soon as it
+/// has drawn the run. The run may be inside another marked passage.
+pub(crate) fn mark_run(figure: &str) -> String {
+    let opened = figure.replacen('>', "><span hidden>⟦</span>", 1);
+    opened.replacen("</div>", "<span hidden>⟧</span></div>", 1)
+}
+
 /// Returns `None` unless `text` ends with a collapsed section that hides a spoiler.
 fn mark_last_section(text: &str) -> Option<String> {
     let (head, content) = text.strip_suffix(SECTION_END)?.rsplit_once("</summary>")?;
@@ -34,7 +41,8 @@ fn mark_last_section(text: &str) -> Option<String> {
 
 fn is_spoiler(summary: &str) -> bool {
     let summary = summary.to_lowercase();
-    summary.contains("our solution")
+    // The space rules out "your solution".
+    format!(" {summary}").contains(" our solution")
         || SUMMARY_PREFIXES
             .iter()
             .any(|prefix| summary.starts_with(prefix))
@@ -46,7 +54,8 @@ mod tests {
 
     #[test]
     fn only_the_content_of_a_spoiler_is_marked() {
-        let aside = "<details><summary>Why not?</summary>\n\nA reason.\n\n</details>\n";
+        let aside =
+            "<details><summary>Is your solution fair?</summary>\n\nA reason.\n\n</details>\n";
         let head = "<details>\n<summary>Diff against our solution</summary>";
 
         let page = format!("{aside}{head}\n\nCode.\n\n</details>\n{aside}The `</details>` tag.");
@@ -54,5 +63,13 @@ mod tests {
             "{aside}{head}{START}\n\nCode.\n\n{END}</details>\n{aside}The `</details>` tag."
         );
         assert_eq!(mark(&page), expected);
+    }
+
+    #[test]
+    fn a_recorded_run_is_marked_inside_its_element() {
+        assert_eq!(
+            mark_run("<div class=\"trace\">\n<p>A</p>\n</div>\n"),
+            "<div class=\"trace\"><span hidden>⟦</span>\n<p>A</p>\n<span hidden>⟧</span></div>\n"
+        );
     }
 }
