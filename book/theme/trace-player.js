@@ -61,17 +61,14 @@
   };
 
   /**
-   * Names the broken invariant, puts the records in its reason into words, and shows quoted names as code.
+   * Names the broken invariant, and puts the records in its reason into words.
    * @param {HTMLElement} figure
    * @param {string} lab
    */
   const wordVerdict = (figure, lab) => {
-    const line = figure.querySelector('.trace-violation');
-    if (!line) return;
-
-    const [verdict, ...rest] = [...line.childNodes].map((node) => node.textContent ?? '');
-    const reason = esc(TraceLabs.withoutRecords(lab, rest.join(''))).replace(/`([^`]*)`/g, '<code>$1</code>');
-    line.innerHTML = `<strong>${esc(TraceRun.named(verdict))}</strong>${reason}`;
+    const [verdict, ...reason] = figure.querySelector('.trace-violation')?.childNodes ?? [];
+    if (verdict) verdict.textContent = TraceRun.named(verdict.textContent ?? '');
+    for (const part of reason) part.textContent = TraceLabs.withoutRecords(lab, part.textContent ?? '');
   };
 
   class TracePlayer extends HTMLElement {

@@ -60,11 +60,26 @@ pub fn figure(trace: &Trace, name: &str) -> String {
             r#"<p class="trace-violation"><strong>{} is broken at {}:</strong> {}</p>"#,
             escape(&violation.invariant),
             clock_text(violation.t),
-            escape(&violation.message)
+            escape_with_code(&violation.message)
         ));
     }
     line("</div>".to_owned());
     out
+}
+
+/// Escapes a checker's message, and turns the names that it quotes in backticks into `<code>`.
+fn escape_with_code(message: &str) -> String {
+    escape(message)
+        .split('`')
+        .enumerate()
+        .map(|(index, part)| {
+            if index.is_multiple_of(2) {
+                part.to_owned()
+            } else {
+                format!("<code>{part}</code>")
+            }
+        })
+        .collect()
 }
 
 /// Escapes `text` for HTML, and turns line breaks into spaces. `{` is escaped too, because mdBook

@@ -146,6 +146,18 @@ fn a_figure_is_one_block_of_escaped_html() {
 }
 
 #[test]
+fn a_figure_shows_quoted_names_as_code() {
+    let mut trace = sample();
+    trace.violation.as_mut().unwrap().message = "`<a>` wrote to `job` twice".to_owned();
+
+    let html = figure(&trace, "lock/d1-bug");
+    assert!(
+        html.contains("<code>&lt;a&gt;</code> wrote to <code>job</code> twice</p>"),
+        "{html}"
+    );
+}
+
+#[test]
 fn formats_times_and_view_values() {
     let times = [0, 402_500, 999_999, 1_000_000, 12_004_000].map(clock_text);
     let expected = [
