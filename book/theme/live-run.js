@@ -111,6 +111,7 @@
     const all = /** @type {LiveRun[]} */ ([...document.querySelectorAll('live-run')]);
     const host = all.find((one) => one.name === name) ?? all[0];
     if (link === undefined || !host) return;
+    history.replaceState({ isOpened: true }, '');
     host.scrollIntoView();
     const picture = await host.start();
     await host.sides?.choose('ours');
@@ -118,6 +119,14 @@
     else host.say('recorded', `Can’t open the link, because the simulator doesn’t run here. This is ${host.fallback}.`);
     host.scrollIntoView();
   };
-  addEventListener('hashchange', openSharedRun);
+
+  /** The address of the shared run that the reader left most recently. */
+  let leftRun = '';
+  addEventListener('hashchange', ({ oldURL, newURL }) => {
+    if (oldURL.includes('#run/')) leftRun = oldURL;
+    // After Back from a heading, the diagram still has that run, and opening it again would discard newer moves.
+    const isReturning = newURL === leftRun && history.state?.isOpened;
+    if (!isReturning) openSharedRun();
+  });
   openSharedRun();
 })();

@@ -237,7 +237,8 @@ export class Picture {
     await this.playback.pause();
     const { frame } = this.playback;
     const address = addressOf(frame.link);
-    history.replaceState(null, '', address);
+    // The state tells `live-run.js` that Back to this address doesn't have to open the run.
+    history.replaceState({ isOpened: true }, '', address);
 
     // A browser may refuse the clipboard. The reader can then copy the text of the field.
     const isCopied = await navigator.clipboard?.writeText(address).then(

@@ -49,6 +49,28 @@ export async function sharing(url, run) {
     const link = await share(sender);
     assert.equal(parseInt(link.split('~').at(-2), 36), await sender.now());
   });
+  await check('share: Back from a heading keeps the moves made since, but following the link again doesn’t', async () => {
+    const { page } = sender;
+    const link = page.url(), sharedAt = await sender.now();
+    const toHeading = () => page.locator('main h2 > a.header').first().click();
+    await sender.seek(sharedAt + 1000);
+    await sender.make('crash 1');
+
+    await toHeading();
+    await page.evaluate(() => new Promise((resolve) => {
+      addEventListener('hashchange', () => resolve());
+      history.back();
+    }));
+    assert.equal(page.url(), link);
+    // The engine responds in order, so if Back had opened the link, it would be on the screen by now.
+    await sender.seek(sharedAt + 2000);
+    assert.deepEqual([await sender.now(), await crashes(sender)], [sharedAt + 2000, 1]);
+
+    await toHeading();
+    await follow(sender, link);
+    await sender.root.getByText('This is a shared run').waitFor();
+    assert.deepEqual([await sender.now(), await crashes(sender)], [sharedAt, 0]);
+  });
   await check('share: the time diagram follows Back and Forward between two links', async () => {
     const events = recipient.find('trace-player[data-ready=yes] .trace-events');
     await recipient.press('Time diagram');
