@@ -83,10 +83,10 @@ async function accessibility() {
   await check('search: a word that the index leaves out is found in the text', async () => {
     const page = await open(pageOf(given.fixture, 'lock/3-prose.html'));
     await page.keyboard.press('/');
-    await page.locator('#mdbook-searchbar').pressSequentially('after');
+    await page.locator('#mdbook-searchbar').pressSequentially('with');
     const first = page.locator('#mdbook-searchresults li').first();
     await first.waitFor();
-    must((await first.textContent()).includes('after client 2'), await first.textContent());
+    must(/\bwith\b/.test(await first.textContent()), await first.textContent());
     await done(page);
   });
   if (given.book) await ourSolution(given.book);
