@@ -90,6 +90,7 @@ await check('while a step of Raft is open, our Raft runs, and the learner gets n
   const { leader, terminal } = await visit();
   must(['`cargo lab test raft`', 'raft: Using our server', 'lock: Your `release`', "haven't finished"].every((text) => terminal.includes(text)), terminal);
   must(!leader.includes('Your'), leader);
+  must(!terminal.includes('unused dependency'), terminal);
   must(fs.readdirSync(calls).every((name) => name.startsWith('lock ')), `these have run: ${fs.readdirSync(calls)}`);
 });
 

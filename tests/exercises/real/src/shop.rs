@@ -36,3 +36,6 @@ pub mod supervisor;
 pub mod systems;
 mod verdict;
 mod wire;
+
+// We only depend on these to get their servers' features, so cargo would warn that they're unused.
+use {cache_solution as _, commit_solution as _, lock_solution as _, message_log_solution as _};
