@@ -22,7 +22,8 @@ const TraceRun = (() => {
 
   /** A field of a view, in the same words as in the terminal. @type {(name: string, v: unknown) => string} */
   const part = (name, v) => {
-    if (typeof v === 'string') return v;
+    // A very large token arrives as a string of digits, and still needs its name.
+    if (typeof v === 'string' && !/^\d{16,}$/.test(v)) return v;
     if (Array.isArray(v) && v.length > 1) return `${words(name)} [${value(v)}]`;
     if (v && typeof v === 'object' && !Array.isArray(v) && Object.keys(v).length) return `${words(name)} (${value(v)})`;
     const text = Number.isInteger(v) && name.endsWith('until') ? clock(Number(v)) + ' on its clock' : value(v);

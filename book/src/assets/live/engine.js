@@ -1,5 +1,6 @@
 // Who answers a page's questions: a WebAssembly module in a worker, or the server of `cargo lab`.
 /** @import {Answer} from './types.js' */
+import { parseAnswer } from './json.js';
 
 /** If a module hasn't responded after this many milliseconds, we assume that it's in an infinite loop. */
 const PATIENCE = 15_000;
@@ -35,7 +36,7 @@ export const server = (path, signal) => ({
   interval: 66,
   ask: (question) =>
     fetch(path, { method: 'POST', body: JSON.stringify(question), signal })
-      .then((response) => response.json())
+      .then(async (response) => parseAnswer(await response.text()))
       .catch(() => failure('unavailable', 'The server isn’t responding. Start it again with “cargo lab”.')),
 });
 

@@ -1,4 +1,5 @@
 // Runs a lab's WebAssembly module beside the page. `tests/live/src/protocol.rs` describes the module's exports.
+import { parseAnswer } from './json.js';
 
 /**
  * @typedef {{memory: WebAssembly.Memory, allocate(length: number): number, ask(): void, answer(): number,
@@ -22,7 +23,7 @@ const instantiate = async (address) => {
 
 /** @type {(module: Exports) => any} */
 const answerOf = (module) =>
-  JSON.parse(new TextDecoder().decode(new Uint8Array(module.memory.buffer, module.answer(), module.length())));
+  parseAnswer(new TextDecoder().decode(new Uint8Array(module.memory.buffer, module.answer(), module.length())));
 
 /**
  * After a panic, the module has left its message. After another trap, such as a stack overflow, it has not.

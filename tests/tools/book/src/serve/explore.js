@@ -7,6 +7,7 @@
 /** @import {Reply, Action, Frame} from './explore/snapshot.js' */
 import { Markup, clicked, element, find, html, patch } from '/assets/live/html.js';
 import { icon } from '/assets/live/icons.js';
+import { parseAnswer } from '/assets/live/json.js';
 import { Picture } from './explore/picture.js';
 import * as report from './explore/report.js';
 import { offersOf } from './explore/snapshot.js';
@@ -59,7 +60,7 @@ const post = async (lab, query) => {
     const body = JSON.stringify({ newest: 1, ...query });
     const response = await fetch(`/.lab/explore/${lab}`, { method: 'POST', body });
     text = await response.text();
-    return JSON.parse(text);
+    return parseAnswer(text);
   } catch (error) {
     return { error: text ?? `The server isn't responding (${error}). Is \`cargo lab explore\` still running?` };
   }
