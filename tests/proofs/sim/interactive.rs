@@ -61,6 +61,29 @@ fn a_leader_is_elected_by_hand_and_each_step_has_words() {
 }
 
 #[test]
+fn a_fault_is_only_reported_if_the_handler_reaches_it() {
+    let scene = election(Bug::None);
+    let start = InteractiveRun::on(&scene, Vec::new()).look(0);
+    let timer = start.offers.iter().find(|o| o.topic == Topic::Timer);
+    let timer = timer.expect("an election timer");
+    let fire = timer.deeds[0].steps.last().expect("a step");
+
+    for (fault, clause, state) in [
+        ("cut 1", "it crashes after 1 effect", "down"),
+        ("cut 99", "the crash misses", "up"),
+        ("stall 1", "it is paused after 1 effect", "paused"),
+        ("stall 99", "the pause misses", "up"),
+        ("badsync 0", "its sync fails", "down"),
+        ("badsync 9", "the disk fault misses", "up"),
+    ] {
+        let step = format!("{fire} | {fault}").parse().expect("a choice");
+        let frame = InteractiveRun::on(&scene, vec![step]).look(1);
+        assert!(frame.said[0].contains(clause), "{:?}", frame.said);
+        assert_eq!(frame.nodes[timer.node as usize].state, state, "{fault}");
+    }
+}
+
+#[test]
 fn the_same_path_leads_to_the_same_state_and_back_is_the_shorter_path() {
     let scene = election(Bug::None);
     let mut run = InteractiveRun::new(&scene);

@@ -116,6 +116,7 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
         let mut taken = 0;
         let mut panic = None;
         let mut sentences = Vec::new();
+        let mut unused_faults = Vec::new();
         let mut end_state = None;
         let mut before = Vec::new();
 
@@ -134,10 +135,13 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
                 observe(script, 0);
                 script.follow(&plan.scope, plan.steps, |script| {
                     taken += 1;
+                    unused_faults.push(script.unused_faults());
                     observe(script, taken);
                 });
             });
 
+            // This is for the step that ended the run, if there is one.
+            unused_faults.push(script.unused_faults());
             end_state = panics::catch(|| EndState::capture(self.scene, script)).ok();
             script.unwind_if_failed();
             if let Err(caught) = followed {
@@ -149,6 +153,10 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
             // The run isn't over, so leave the script before it calls the checkers' `at_end`.
             script.give_up("it goes on".to_owned())
         });
+
+        for ((sentence, step), unused) in sentences.iter_mut().zip(plan.steps).zip(&unused_faults) {
+            *sentence += &words::describe_execution(step, unused);
+        }
 
         Playback {
             played,

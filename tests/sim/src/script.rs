@@ -40,6 +40,8 @@ pub struct Script<N: Node> {
     pub(crate) unknown: Option<String>,
     /// The tally of the explorations that this script has started.
     pub(crate) explored: Tally,
+    /// The node that got the faults of the latest step in [`Script::follow`], if one did.
+    pub(crate) scripted_node: Option<usize>,
 }
 
 /// The test's closure, with its type erased.
@@ -115,6 +117,7 @@ impl<N: Node> Script<N> {
             failure_location: None,
             unknown: None,
             explored: Tally::default(),
+            scripted_node: None,
         };
         let played = panics::catch(|| {
             script.world.boot_all();

@@ -86,7 +86,7 @@ use std::cell::{Cell, OnceCell};
 use std::sync::Arc;
 
 pub(crate) use host::Host;
-pub(crate) use host_control::HandlerScript;
+pub(crate) use host_control::{HandlerScript, UnusedFaults};
 pub use snapshot::Snapshot;
 
 /// The world without its checkers, so that they can borrow it.

@@ -18,7 +18,7 @@ use crate::printed::Printed;
 use crate::scenario::Scenario;
 use crate::script::{Played, Script};
 use crate::time::micros;
-use crate::world::{HandlerScript, Snapshot, World};
+use crate::world::{HandlerScript, Snapshot, UnusedFaults, World};
 use node::{Addr, Node, OpId};
 
 /// How far apart a trace shows the steps of an untimed schedule, which really all happen at the
@@ -208,6 +208,7 @@ impl<N: Node> Script<N> {
 
         while let [choice, rest @ ..] = remaining {
             steps_since_wait += 1;
+            self.scripted_node = None;
             self.world
                 .shift_trace(trace_offset(scope, remaining, steps_since_wait));
             match duration_micros(scope, &choice.act) {
@@ -335,6 +336,14 @@ impl<N: Node> Script<N> {
 
         let i = self.index_of(node);
         self.world.host_mut(i).script_next(script);
+        self.scripted_node = Some(i);
+    }
+
+    /// Returns the faults that the latest step asked for, but that its handler never reached.
+    pub(crate) fn unused_faults(&self) -> UnusedFaults {
+        self.scripted_node
+            .map(|i| self.world.host(i).unused_faults())
+            .unwrap_or_default()
     }
 
     /// Duplicates the held message whose `Debug` text is `msg`.

@@ -6,6 +6,7 @@ use super::Scene;
 use crate::explore::{Act, BadSync, Choice, Outside};
 use crate::machine::Interruption;
 use crate::script::Script;
+use crate::world::UnusedFaults;
 use node::{Addr, Node};
 use std::time::Duration;
 
@@ -28,7 +29,7 @@ pub(super) fn describe_step<N: Node>(
             .map_or_else(|| msg.to_owned(), |(_, _, held)| (show.msg)(held).text)
     };
 
-    let text = match &choice.act {
+    match &choice.act {
         Act::Deliver {
             from,
             to,
@@ -73,8 +74,7 @@ pub(super) fn describe_step<N: Node>(
             format!("a client asks {} to {text}", name(node))
         }
         other => describe_simple_act(scene, other),
-    };
-    text + &describe_execution(choice)
+    }
 }
 
 /// Describes a step that doesn't need a label from the script's state.
@@ -120,10 +120,17 @@ fn format_effect_count(count: usize) -> String {
     }
 }
 
-/// Describes the draws and faults inside a step, as clauses to append to its sentence.
-fn describe_execution(choice: &Choice) -> String {
+/// Describes the draws and faults inside a step that has been taken, as clauses to append to its
+/// sentence.
+pub(super) fn describe_execution(choice: &Choice, unused: &UnusedFaults) -> String {
     let mut text = match choice.execution.interruption {
         Interruption::Never => String::new(),
+        Interruption::CrashAfter(_) if unused.interruption => {
+            "; the crash misses, because there's no effect left to interrupt".into()
+        }
+        Interruption::PauseAfter(_) if unused.interruption => {
+            "; the pause misses, because there's no effect left to interrupt".into()
+        }
         Interruption::CrashAfter(count) => {
             format!(
                 "; it crashes after {} of its handler",
@@ -138,6 +145,7 @@ fn describe_execution(choice: &Choice) -> String {
         }
     };
     match choice.execution.sync {
+        Some(_) if unused.sync => text += "; the disk fault misses, because there's no such sync",
         Some((_, BadSync::Slow)) => text += "; its sync is slow",
         Some((_, BadSync::Failed)) => text += "; its sync fails",
         None => {}

@@ -23,6 +23,13 @@ pub(crate) struct HandlerScript {
     pub(crate) kept: Vec<(FileName, Kept)>,
 }
 
+/// The faults of a [`HandlerScript`] that missed, because the handler had too few effects or syncs.
+#[derive(Default)]
+pub(crate) struct UnusedFaults {
+    pub(crate) interruption: bool,
+    pub(crate) sync: bool,
+}
+
 impl<N: Node> Host<N> {
     pub(crate) fn addr(&self) -> Addr {
         self.machine.addr()
@@ -155,5 +162,13 @@ impl<N: Node> Host<N> {
         self.planned_interruption = (!is_uninterrupted).then_some(script.interruption);
         self.scripted_syncs = script.syncs.into();
         self.scripted_kept = script.kept;
+    }
+
+    /// Returns the faults from [`Self::script_next`] that haven't happened.
+    pub(crate) fn unused_faults(&self) -> UnusedFaults {
+        UnusedFaults {
+            interruption: self.planned_interruption.is_some(),
+            sync: !self.scripted_syncs.is_empty(),
+        }
     }
 }
