@@ -308,6 +308,17 @@ async function changedCode() {
       await page.getByText('Ownership is broken:').waitFor();
     }
   });
+  await check('after each save, the page says that its run is outdated, and hides the ticks', async () => {
+    const notice = page.getByText('This run is from before your last edit');
+    for (const edits of [[], [FREES_ANY_LEASE]]) {
+      saveLock(...edits);
+      await notice.waitFor();
+      must(await page.locator('.le-invariants').isHidden(), 'the ticks stay');
+      await button('Run again');
+      await notice.waitFor({ state: 'detached' });
+      must((await page.locator('.le-invariants .le-fails').count()) === edits.length, 'the verdict is for the old code');
+    }
+  });
   await check('the replay of a saved path has lines and a takeover, and follows each save', async () => {
     await button('Save as a regression');
     replayLock(await page.locator('.le-notes b').textContent(), 1);

@@ -28,6 +28,10 @@ const HANDLER_FAULTS = [
   [' | badsync 0', 'fails in its first sync'],
 ];
 
+/** How often the page checks whether the learner has saved a file. */
+const POLL_INTERVAL_MS = 1000;
+
+const OUTDATED = 'This run is from before your last edit. Run it again to check these steps on your new code.';
 const LAST_FAILURE_BUTTON = html`<button type="button" data-do="last">Start from the last failure</button>`;
 const BACK_BUTTON = html`<button type="button" data-do="back" aria-keyshortcuts="u">${icon('back')}Step back</button>`;
 const FAULT_OPTIONS = HANDLER_FAULTS.map(([key, word]) => html`<option value="${key}">${word}</option>`);
@@ -40,6 +44,7 @@ ${BACK_BUTTON}<span class="le-time"></span>
 <label>The next handler <select class="le-fate">${FAULT_OPTIONS}</select></label></div>
 <div class="le-picture" hidden></div>
 <p class="le-says" role="status" tabindex="-1">Building your code …</p>
+<p class="le-outdated" role="status"></p>
 <ul class="le-invariants" aria-label="Invariants"></ul><div class="le-alert" role="alert"></div></div>
 <div class="le-notes"></div>
 <div class="le-row" role="group" aria-label="The path"><button type="button" data-do="first">To the start</button>
@@ -66,6 +71,16 @@ const post = async (lab, query) => {
   }
 };
 
+/**
+ * Returns a text that changes with each save, or `undefined` if the server is down, which the next step will report.
+ * @type {(lab: string) => Promise<string | undefined>}
+ */
+const codeVersion = (lab) =>
+  fetch(`/.lab/explore/${lab}`, { cache: 'no-store' }).then(
+    (response) => (response.ok ? response.text() : undefined),
+    () => undefined,
+  );
+
 class LabExplore extends HTMLElement {
   lab = this.getAttribute('lab') ?? '';
   position = { scene: '', path: /** @type {string[]} */ ([]) };
@@ -75,6 +90,8 @@ class LabExplore extends HTMLElement {
   picture;
   /** Replies to any earlier query are ignored. @type {Query | undefined} */
   latestQuery;
+  /** The `codeVersion` from right before the query whose reply is shown. @type {string | undefined} */
+  shownCode;
 
   /** The buttons' handlers, keyed by their `data-do` attribute. @type {Record<string, () => unknown>} */
   commands = {
@@ -96,7 +113,15 @@ class LabExplore extends HTMLElement {
     this.addEventListener('click', (event) => this.onClick(event));
     this.addEventListener('keydown', (event) => this.onKey(event));
     addEventListener('popstate', () => this.loadFromUrl());
+    setInterval(() => document.hidden || this.checkForEdits(), POLL_INTERVAL_MS);
     this.loadFromUrl();
+  }
+
+  async checkForEdits() {
+    const { shownCode } = this;
+    const currentCode = await codeVersion(this.lab);
+    if (!shownCode || !currentCode || shownCode !== this.shownCode) return;
+    patch(this.section('outdated'), html`${currentCode !== shownCode && OUTDATED}`);
   }
 
   /** @param {string} name */
@@ -136,6 +161,7 @@ class LabExplore extends HTMLElement {
   async send(query, historyMethod) {
     this.latestQuery = query;
     this.ariaBusy = 'true';
+    const code = await codeVersion(this.lab);
     const [reply, picture] = await Promise.all([post(this.lab, query), this.picture]);
     if (this.latestQuery !== query) return;
 
@@ -150,6 +176,7 @@ class LabExplore extends HTMLElement {
 
     const hadFocus = this.contains(document.activeElement);
     this.frame = frame;
+    this.shownCode = code;
     picture?.show(frame);
     this.show(reply);
     this.ariaBusy = null;
@@ -174,6 +201,7 @@ class LabExplore extends HTMLElement {
     patch(this.section('time'), html`${waitButtons}`);
 
     this.section('says').textContent = report.status(reply, this.takenSteps);
+    patch(this.section('outdated'), html``);
     patch(this.section('invariants'), report.invariants(frame));
     patch(this.section('alert'), report.alert(reply));
     patch(this.section('notes'), report.notes(reply, this.lab, path.length - this.takenSteps));
