@@ -338,7 +338,7 @@ async function served() {
   await done(page);
   await check('served: a new trace appears on the replay page', async () => {
     const replay = await open(new URL('replay.html', url).href);
-    await replay.getByText('No failure has been recorded yet').waitFor({ timeout: 60_000 });
+    await replay.getByText("There's no run to show").waitFor({ timeout: 60_000 });
     write('.lab/traces/last.json', fs.readFileSync(path.join(site, 'book/src/assets/traces/lock/paused-bug.json')));
     await replay.locator('lab-replay[data-ready=yes]').waitFor({ timeout: 60_000 });
     await accessible(replay, ['light', 'coal']);

@@ -36,17 +36,25 @@ await checkReplay('a filter without matches says so, and shows no step', SLOW_RE
 
 await checkReplay('a pass is not reported under a later failure', LATE_UNLOCK, [FREES_ANY_LEASE, COUNTS_FROM_THE_REPLY], async ({ shows, lacks }) => {
   saveLock(COUNTS_FROM_THE_REPLY);
-  await shows('status', 'This run passes now, and so does the stage');
+  await shows('status', 'This run passes now, and so does stage');
   replayLock(SLOW_REPLY, 1);
   await shows('broken', 'ConservativeClient');
   await lacks('status', /./);
 
   saveLock();
-  await shows('status', 'This run passes now, and so does the stage');
+  await shows('status', 'This run passes now, and so does stage');
   saveLock(COUNTS_FROM_THE_REPLY);
   await shows('broken', 'ConservativeClient');
   await lacks('status', /passes/);
   await shows('status', 'the test fails.');
+});
+
+await checkReplay('a failure without a run is not called current, or said not to exist', LATE_UNLOCK, [FREES_ANY_LEASE], async ({ press, shows, lacks }) => {
+  saveLock(['table.rs', 'lease.until = Some(now + ttl);', 'lease.until = Some(now + ttl + ttl);']);
+  await shows('status', "This run passes now, but stage 1 doesn't");
+  await press('Show the latest failure');
+  await shows('status', /reported at the time:[^]*FAILED/);
+  await lacks('status', /No failure/);
 });
 
 await checkReplay('an edit that only changes a field is a difference, and a comment is not', SLOW_REPLY, [COUNTS_FROM_THE_REPLY], async ({ shows }) => {
@@ -59,7 +67,7 @@ await checkReplay('an edit that only changes a field is a difference, and a comm
   await shows('status', 'the test still fails, and no step differs.');
 
   saveLock();
-  await shows('status', 'and so does the stage');
+  await shows('status', 'and so does stage 2');
   await shows('parting', 'valid_until');
   await shows('here', 'lock.valid_until = ');
 });

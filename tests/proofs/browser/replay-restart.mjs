@@ -67,7 +67,7 @@ await check('after another restart, the page notices the save that it missed, an
   await restart(() => saveLock(COUNTS_FROM_THE_REPLY));
   await shows('status', 'This run is from before your last edit');
   await press('Run it again');
-  await shows('status', 'This run passes now, and so does the stage');
+  await shows('status', 'This run passes now, and so does stage');
   saveLock(...BUGS);
   await shows('broken', 'Ownership');
 });

@@ -119,7 +119,7 @@ await check('after a save, the page tells of the compiler, then of the run and t
   save(`${right}\nfn broken() -> u8 { "" }\n`);
   await shows('status', 'mismatched types');
   save(right);
-  await shows('status', 'This run passes now, and so does the stage');
+  await shows('status', 'This run passes now, and so does stage');
   await shows('parting', 'The two runs diverge here');
   must(await page.getByLabel('Name of the test').isHidden(), 'a run that passes can be kept');
   says(lab('test', 'challenges', '--mine'), 0, 'late_booking');

@@ -6,7 +6,7 @@ import { html } from '/assets/live/html.js';
 /** @typedef {import('./types.js').Story} Story */
 /** @typedef {import('./types.js').Version} Version */
 
-const NO_RUN = 'No failure has been recorded yet. After a test fails, press p in `cargo lab`.';
+const NO_RUN = "There's no run to show. After a test fails in a simulated run, press p in `cargo lab`.";
 const AGAIN_BUTTON = html`<button type="button" data-do="again">Run it again</button>`;
 const OUTDATED = html`This run is from before your last edit. ${AGAIN_BUTTON}`;
 

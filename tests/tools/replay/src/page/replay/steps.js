@@ -81,6 +81,6 @@ export const steps = (story, selected, isDetailed) => {
   const { verdict } = story;
   const rows = story.rows.map((row) => (row.row === 'fold' ? foldRow(row) : stepRow(story, row, selected, isDetailed)));
   const violation =
-    verdict && html`<div class="rp-end">✕ ${verdict.invariant} is broken at ${TraceRun.brief(verdict.t)}</div>`;
+    verdict && html`<div class="rp-end">✕ The run fails at ${TraceRun.brief(verdict.t)}: ${verdict.invariant}</div>`;
   return html`${rows}${partingNotice(story, story.length + 1)}${violation}`;
 };

@@ -14,6 +14,7 @@ import { html } from '/assets/live/html.js';
  * @property {() => void} drawStatus
  */
 
+const NO_TRACE = "The failure that you asked for had no simulated run. Here's what its test reported at the time:";
 const NEWEST_BUTTON = html`<button type="button" data-do="newest">Show the latest failure</button>`;
 
 /**
@@ -105,7 +106,11 @@ export class Tasks {
   showNewest() {
     return this.enqueue(async (story) => {
       const result = await this.run(story, 'Running …', { for: 'newest' });
-      if (!result.has_run) this.report = { version: result.version, text: result.said };
+      if (result.has_run) return;
+
+      // Without a run, we can't tell when the code changes, so the message has to stay true after a fix.
+      const preface = result.version ? '' : `${NO_TRACE}\n`;
+      this.report = { version: result.version, text: preface + result.said };
     });
   }
 
@@ -194,15 +199,16 @@ export class Tasks {
     // A path from the explorer doesn't belong to a stage.
     if (story.head.is_path_stuck !== undefined) return;
 
-    const scope = story.head.replay?.stage ? 'stage' : 'test suite';
-    const result = await this.run(story, `This run passes now. Testing the whole ${scope} …`, { for: 'stage' });
+    const stage = story.head.replay?.stage;
+    const scope = stage ? `stage ${stage}` : 'the test suite';
+    const result = await this.run(story, `This run passes now. Testing the rest of ${scope} …`, { for: 'stage' });
     const { version } = story;
     if (result.code === 0) {
-      this.report = { version, text: `This run passes now, and so does the ${scope}.` };
+      this.report = { version, text: `This run passes now, and so does ${scope}.` };
     } else if (result.code === 1) {
-      this.report = { version, text: html`This run passes now, but the ${scope} doesn't. ${NEWEST_BUTTON}` };
+      this.report = { version, text: html`This run passes now, but ${scope} doesn't. ${NEWEST_BUTTON}` };
     } else {
-      this.report = { version, text: `This run passes now, but the ${scope} couldn't be tested.\n${result.said}` };
+      this.report = { version, text: `This run passes now, but ${scope} couldn't be tested.\n${result.said}` };
     }
   }
 }
