@@ -11,7 +11,7 @@ function statusOf({ verdict, checked, counts, breaches }, settled) {
   const count = `${counts} checked: ${checked}`;
   return {
     off: 'not checked',
-    unchecked: 'not checked yet',
+    unchecked: settled ? 'nothing to check yet' : 'waiting for a check',
     kept: `${settled ? 'kept' : 'kept so far'} · ${count}`,
     overdue: `${breaches} overdue${settled ? '' : ' when the shop was last idle'} · ${count}`,
     broken: `${breaches} broken · ${count}`,
