@@ -51,9 +51,12 @@ fn the_window_shows_the_direct_failure_and_then_the_function() {
     let first_step = look_at.split("\n    #").next().unwrap();
     assert!(first_step.contains("Our version differs"), "{replay:?}");
 
-    // What we found out about the old code says nothing about the new code.
     drop(window);
-    laptop.save(TABLE, &(laptop.read(TABLE) + "// Changed.\n"));
+    laptop.save(TABLE, &format!("// A comment.\n{}", laptop.read(TABLE)));
+    lab(&laptop, "replay").has("Our version differs");
+
+    // What we found out about the old code says nothing about the new code.
+    laptop.save(TABLE, &(laptop.read(TABLE) + "const _: u8 = 0;\n"));
     let replay = lab(&laptop, "replay");
     assert!(
         !replay.has("Look at").out.contains("Our version"),

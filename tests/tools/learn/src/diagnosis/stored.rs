@@ -8,6 +8,7 @@ use lab_core::run::testing::{self, Side};
 use lab_core::workbook::verdict::TestResult;
 use lab_core::workbook::{Workbook, durable};
 use lab_debugger::{Trace, TraceFile};
+use lab_source::rust_text::tokens;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -90,6 +91,29 @@ impl Stored {
             .filter(|known| known.run == digest(&file.trace))
             .map(|known| known.step);
     }
+}
+
+/// Copies the marks that [`Stored::mark`] left in `old` to `new`, a rerun of the same failure, if
+/// the learner has only changed comments or whitespace since. The replay page reruns a failure
+/// right after a save, before there's a diagnosis of the new code.
+pub fn carry_marks(old: &TraceFile, new: &mut TraceFile) {
+    let is_same_code = code_tokens(old).eq(code_tokens(new));
+    if old.first_wrong_step.is_none() || !is_same_code || digest(&old.trace) != digest(&new.trace) {
+        return;
+    }
+
+    new.first_wrong_step = old.first_wrong_step;
+    // The same tokens make the same functions, in the same order.
+    for (function, old_function) in new.outline.iter_mut().zip(&old.outline) {
+        function.is_suspect = old_function.is_suspect;
+    }
+}
+
+fn code_tokens(file: &TraceFile) -> impl Iterator<Item = &[u8]> {
+    file.sources.values().flat_map(|text| {
+        let ranges = tokens(text).into_iter();
+        ranges.map(|range| &text.as_bytes()[range])
+    })
 }
 
 /// Returns a hash that tells runs apart. Step numbers only mean the same in equal runs.

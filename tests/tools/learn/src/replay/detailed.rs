@@ -5,6 +5,7 @@
 //! with.
 
 use super::NO_TRACE;
+use crate::diagnosis::stored::carry_marks;
 use crate::{args, last_run, own_tests};
 use lab_base::error::Error;
 use lab_base::sources;
@@ -79,6 +80,10 @@ pub(super) fn rerun(
     {
         settings.part = Some(file.trace.part);
         (result, trace) = run(&mut settings)?;
+    }
+
+    if let (Some(old), Some(new)) = (&baseline, &mut trace) {
+        carry_marks(old, new);
     }
 
     // A baseline is only useful if it's a different run of the same part.
