@@ -8,7 +8,7 @@ import { parseArgs } from 'node:util';
 import { THEMES, check, finish, must, open } from './harness.mjs';
 import { fallbacks, loading, outage, survival } from './live/delivery.mjs';
 import { drawsFigure } from './live/figures.mjs';
-import { links, otherReaders, reacts, timeAndKeys } from './live/pictures.mjs';
+import { largeTokens, links, otherReaders, reacts, timeAndKeys } from './live/pictures.mjs';
 import { helps, saysWhatIsLeft, solves, tellsItsStory } from './live/puzzles.mjs';
 import { sharing } from './live/sharing.mjs';
 import { liveRuns, serve } from './live/site.mjs';
@@ -39,6 +39,8 @@ if (puzzles.length) await helps(site.url(puzzles[0].page), puzzles[0]);
 for (const run of toys) await playsToy(page, site.url(run.page), run);
 if (toys.length) await toyFallbacks(given.site, toys);
 
+const lock = pictures.find((run) => run.lab === 'lock');
+if (lock) await largeTokens(site.url(lock.page), lock);
 const raft = pictures.find((run) => run.lab === 'raft');
 if (raft) {
   for (const checks of [timeAndKeys, links, sharing, otherReaders]) await checks(site.url(raft.page), raft);

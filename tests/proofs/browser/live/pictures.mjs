@@ -95,6 +95,16 @@ export async function timeAndKeys(url, run) {
   await reader.close();
 }
 
+export const largeTokens = (url, run) => check('a card shows every digit of a random token', async () => {
+  const reader = await rewound(url, run);
+  await reader.root.getByRole('combobox', { name: 'Which code to run' }).selectOption('D5a');
+  await reader.idle();
+  const card = await reader.stepTo(':text-matches("job → . · token [0-9]{17}")');
+  const [digits] = (await card.textContent()).match(/\d{17,}/);
+  must(digits !== String(Number(digits)), `${digits} is rounded`);
+  await reader.close();
+});
+
 export async function links(url, run) {
   const reader = await rewound(url, run);
   await reader.seek(700_000);
