@@ -28,8 +28,8 @@ const STYLESHEET: &str = include_str!("explore.css");
 pub fn respond(request: &Request, site: &Site) -> Option<Response> {
     match (request.method.as_str(), request.path.as_str()) {
         ("GET" | "HEAD", "/.lab/explore.css") => Some(Response::new(200, STYLE, STYLESHEET)),
-        ("GET" | "HEAD", path) if let Some(lab) = queried_lab(path) => {
-            Some(Response::text(200, &code_version(lab, site)))
+        ("GET" | "HEAD", path) if let Some(lab) = path.strip_prefix("/.lab/version/") => {
+            is_lab_name(lab).then(|| Response::text(200, &code_version(lab, site)))
         }
         ("GET" | "HEAD", path) => {
             if let Some(script) = find_script(path) {
@@ -39,7 +39,9 @@ pub fn respond(request: &Request, site: &Site) -> Option<Response> {
             is_lab_name(lab).then(|| render_page(lab, site))
         }
         ("POST", path) => {
-            let lab = queried_lab(path)?;
+            let lab = path
+                .strip_prefix("/.lab/explore/")
+                .filter(|lab| is_lab_name(lab))?;
             if !request.is_same_origin_post() {
                 return Some(Response::text(
                     403,
@@ -50,11 +52,6 @@ pub fn respond(request: &Request, site: &Site) -> Option<Response> {
         }
         _ => None,
     }
-}
-
-fn queried_lab(path: &str) -> Option<&str> {
-    path.strip_prefix("/.lab/explore/")
-        .filter(|lab| is_lab_name(lab))
 }
 
 /// Returns a text that changes whenever the learner saves a file of `lab`.
