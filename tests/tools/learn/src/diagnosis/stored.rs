@@ -97,13 +97,12 @@ impl Stored {
 /// the learner has only changed comments or whitespace since. The replay page reruns a failure
 /// right after a save, before there's a diagnosis of the new code.
 pub fn carry_marks(old: &TraceFile, new: &mut TraceFile) {
-    let is_same_code = code_tokens(old).eq(code_tokens(new));
-    if old.first_wrong_step.is_none() || !is_same_code || digest(&old.trace) != digest(&new.trace) {
+    if old.trace.part != new.trace.part || !code_tokens(old).eq(code_tokens(new)) {
         return;
     }
 
+    // The same tokens make the same run, and the same functions in the same order.
     new.first_wrong_step = old.first_wrong_step;
-    // The same tokens make the same functions, in the same order.
     for (function, old_function) in new.outline.iter_mut().zip(&old.outline) {
         function.is_suspect = old_function.is_suspect;
     }

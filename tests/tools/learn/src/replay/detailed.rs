@@ -5,7 +5,7 @@
 //! with.
 
 use super::NO_TRACE;
-use crate::diagnosis::stored::carry_marks;
+use crate::diagnosis::stored::{Stored, carry_marks};
 use crate::{args, last_run, own_tests};
 use lab_base::error::Error;
 use lab_base::sources;
@@ -82,7 +82,9 @@ pub(super) fn rerun(
         (result, trace) = run(&mut settings)?;
     }
 
-    if let (Some(old), Some(new)) = (&baseline, &mut trace) {
+    if let (Some(old), Some(new)) = (&baseline, &mut trace)
+        && Stored::load(workbook, &lab.name)?.is_none()
+    {
         carry_marks(old, new);
     }
 
