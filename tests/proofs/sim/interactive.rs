@@ -64,9 +64,8 @@ fn a_leader_is_elected_by_hand_and_each_step_has_words() {
 fn a_fault_is_only_reported_if_the_handler_reaches_it() {
     let scene = election(Bug::None);
     let start = InteractiveRun::on(&scene, Vec::new()).look(0);
-    let timer = start.offers.iter().find(|o| o.topic == Topic::Timer);
-    let timer = timer.expect("an election timer");
-    let fire = timer.deeds[0].steps.last().expect("a step");
+    let timer = deed(&start, Topic::Timer, 1, "Fire");
+    let fire = timer.steps.last().expect("a step");
 
     for (fault, clause, state) in [
         ("cut 1", "it crashes after 1 effect", "down"),
@@ -79,7 +78,7 @@ fn a_fault_is_only_reported_if_the_handler_reaches_it() {
         let step = format!("{fire} | {fault}").parse().expect("a choice");
         let frame = InteractiveRun::on(&scene, vec![step]).look(1);
         assert!(frame.said[0].contains(clause), "{:?}", frame.said);
-        assert_eq!(frame.nodes[timer.node as usize].state, state, "{fault}");
+        assert_eq!(frame.nodes[0].state, state, "{fault}");
     }
 }
 
