@@ -37,7 +37,9 @@ fn a_linker_may_reserve_more_memory_than_the_compiler_may_use() {
     let copy = Copy::solved("reserving_linker");
     copy.write("linker.rs", RESERVING_LINKER);
     let mut rustc = Command::new("rustc");
-    rustc.arg("linker.rs").current_dir(&copy.root);
+    rustc
+        .args(["--edition=2024", "linker.rs"])
+        .current_dir(&copy.root);
     assert!(rustc.status().unwrap().success());
     use_linker(&copy);
 
