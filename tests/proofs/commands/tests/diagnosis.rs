@@ -3,6 +3,7 @@
 use crate::support::Copy;
 
 const CODE: &str = "labs/toy/src/lib.rs";
+const SOLUTION: &str = "solutions/toy/src/lib.rs";
 
 fn with_wrong_add(name: &str) -> Copy {
     let copy = Copy::solved(name);
@@ -39,14 +40,37 @@ fn random_runs_alone_prove_nothing_while_a_task_cant_be_replaced() {
     copy.edit(CODE, "fold(0,", &format!("fold({start},"));
     copy.lab("test toy 1").has("Look in task 1.1, `sum`");
 
-    // We can't replace `add` once it shares a field of the learner's own with other code.
+    // We can't replace `add` once it shares a field that the learner added with other code.
+    let provided = "pub struct Base { pub start: u64 }\n";
+    copy.write(SOLUTION, &(copy.read(SOLUTION) + provided));
     copy.edit(CODE, "left + right", "left + right + BASE.offset");
-    let shared = "struct Base {\n    offset: u64,\n}\n\
-                  const BASE: Base = Base { offset: 0 };\n\
-                  pub fn offset() -> u64 { BASE.offset }\n";
-    copy.write(CODE, &(copy.read(CODE) + shared));
+    let extended = "pub struct Base { pub start: u64, offset: u64 }\n\
+                    const BASE: Base = Base { start: 0, offset: 0 };\n\
+                    pub fn bias() -> u64 { BASE.offset }\n";
+    copy.write(CODE, &(copy.read(CODE) + extended));
     let said = copy.lab("test toy 1");
     assert!(!said.has("FAILED").out.contains("Look in"), "{said:?}");
+}
+
+#[test]
+fn a_stage_with_a_finished_task_of_the_learners_own_design_gets_no_experiment() {
+    let copy = Copy::solved("diagnosis_own_design");
+    let add = "/// **Task 1.2**: adds two.\n\
+               fn add(left: u64, right: u64) -> u64 {\n    left + right\n}\n";
+    for file in [CODE, SOLUTION] {
+        copy.edit(file, add, "mod plus;\nuse plus::add;\n");
+    }
+    let add = add.replace("fn ", "pub fn ");
+    copy.write("labs/toy/src/plus.rs", &add);
+    copy.write("solutions/toy/src/plus.rs", &add);
+    copy.edit(CODE, "fold(0,", "fold(1,");
+    copy.lab("test toy 1").has("With our version of it");
+
+    // With a marker, the file's types are the learner's, so our `add` may not fit.
+    let marked = format!("{add}\n// lab: yours\npub struct Carry;\n");
+    copy.write("solutions/toy/src/plus.rs", &marked);
+    let said = copy.lab("test toy 1");
+    assert!(!said.has("FAILED").out.contains("our version"), "{said:?}");
 }
 
 #[test]
