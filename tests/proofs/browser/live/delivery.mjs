@@ -115,22 +115,31 @@ export function outage(url, run) {
     const reader = await Reader.at(url, run, { reducedMotion: 'reduce' });
     const { page } = reader;
     const verdict = reader.find('.lv-verdict');
+    // This run only has four events, so we let through one request at a time.
+    const holdNextRequest = async () => {
+      const held = Promise.withResolvers();
+      await page.route('**/.lab/live/*', held.resolve, { times: 1 });
+      return () => held.promise;
+    };
+
+    await reader.key('ArrowRight');
+    let nextRequest = await holdNextRequest();
+    await reader.press('Play');
     for (let outages = 0; outages < 2; outages++) {
-      await reader.key('ArrowRight');
       // The page treats a response without JSON like no response. A failed request would also log an error.
-      await page.route('**/.lab/live/*', (route) => route.fulfill({ body: '' }));
-      await reader.press('Play');
+      await (await nextRequest()).fulfill({ body: '' });
       await verdict.getByText('The server isn’t responding').waitFor();
       assert.equal(await reader.root.getAttribute('data-puzzle'), 'open');
       const stopped = await reader.now();
 
-      await page.unrouteAll();
-      const asked = page.waitForRequest('**/.lab/live/*');
+      nextRequest = await holdNextRequest();
       await reader.press('Play');
-      assert.equal((await asked).postDataJSON().at, stopped);
+      const resumed = await nextRequest();
+      assert.equal(resumed.request().postDataJSON().at, stopped);
+      nextRequest = await holdNextRequest();
+      await resumed.continue();
       await reader.passes(stopped);
       assert.equal(await verdict.textContent(), '');
-      await reader.press('Pause');
     }
     await reader.close();
   });
