@@ -76,10 +76,9 @@ const post = async (lab, query) => {
  * @type {(lab: string) => Promise<string | undefined>}
  */
 const codeVersion = (lab) =>
-  fetch(`/.lab/version/${lab}`, { cache: 'no-store' }).then(
-    (response) => (response.ok ? response.text() : undefined),
-    () => undefined,
-  );
+  fetch(`/.lab/version/${lab}`, { cache: 'no-store' })
+    .then((response) => (response.ok ? response.text() : undefined))
+    .catch(() => undefined);
 
 class LabExplore extends HTMLElement {
   lab = this.getAttribute('lab') ?? '';
