@@ -311,8 +311,11 @@ async function changedCode() {
   await check('after each save, the page says that its run is outdated, and hides the ticks', async () => {
     const notice = page.getByText('This run is from before your last edit');
     for (const edits of [[], [FREES_ANY_LEASE]]) {
+      const notesTop = () => page.locator('.le-notes').evaluate((notes) => notes.offsetTop);
+      const before = await notesTop();
       saveLock(...edits);
       await notice.waitFor();
+      must((await notesTop()) === before, 'the notice moves the buttons');
       must(await page.locator('.le-invariants').isHidden(), 'the ticks stay');
       await button('Run again');
       await notice.waitFor({ state: 'detached' });

@@ -44,8 +44,8 @@ ${BACK_BUTTON}<span class="le-time"></span>
 <label>The next handler <select class="le-fate">${FAULT_OPTIONS}</select></label></div>
 <div class="le-picture" hidden></div>
 <p class="le-says" role="status" tabindex="-1">Building your code …</p>
-<p class="le-outdated" role="status"></p>
-<ul class="le-invariants" aria-label="Invariants"></ul><div class="le-alert" role="alert"></div></div>
+<div class="le-checks"><p class="le-outdated" role="status"></p>
+<ul class="le-invariants" aria-label="Invariants"></ul></div><div class="le-alert" role="alert"></div></div>
 <div class="le-notes"></div>
 <div class="le-row" role="group" aria-label="The path"><button type="button" data-do="first">To the start</button>
 <button type="button" data-do="again" aria-keyshortcuts="r">Run again with your current code</button>
