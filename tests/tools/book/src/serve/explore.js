@@ -76,7 +76,7 @@ const post = async (lab, query) => {
  * @type {(lab: string) => Promise<string | undefined>}
  */
 const codeVersion = (lab) =>
-  fetch(`/.lab/version/${lab}`, { cache: 'no-store' })
+  fetch(`/.lab/yours/${lab}`, { cache: 'no-store' })
     .then((response) => (response.ok ? response.text() : undefined))
     .catch(() => undefined);
 

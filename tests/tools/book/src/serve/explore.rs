@@ -4,8 +4,6 @@
 //! Architecture invariant: nothing here knows what can happen in a lab. We pass the page's query
 //! and the command's response along without interpreting them.
 
-use lab_base::stamp;
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::Write;
 use std::process::Stdio;
 
@@ -28,9 +26,6 @@ const STYLESHEET: &str = include_str!("explore.css");
 pub fn respond(request: &Request, site: &Site) -> Option<Response> {
     match (request.method.as_str(), request.path.as_str()) {
         ("GET" | "HEAD", "/.lab/explore.css") => Some(Response::new(200, STYLE, STYLESHEET)),
-        ("GET" | "HEAD", path) if let Some(lab) = path.strip_prefix("/.lab/version/") => {
-            is_lab_name(lab).then(|| Response::text(200, &code_version(lab, site)))
-        }
         ("GET" | "HEAD", path) => {
             if let Some(script) = find_script(path) {
                 return Some(Response::new(200, SCRIPT, script));
@@ -52,13 +47,6 @@ pub fn respond(request: &Request, site: &Site) -> Option<Response> {
         }
         _ => None,
     }
-}
-
-/// Returns a text that changes whenever the learner saves a file of `lab`.
-fn code_version(lab: &str, site: &Site) -> String {
-    let mut hasher = DefaultHasher::new();
-    stamp::below(vec![site.root.join("labs").join(lab).join("src")]).hash(&mut hasher);
-    hasher.finish().to_string()
 }
 
 fn find_script(path: &str) -> Option<&'static str> {
