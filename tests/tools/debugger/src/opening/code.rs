@@ -53,7 +53,10 @@ impl Sentence<'_> {
         let on_file = run
             .events(step)
             .filter(|event| file.is_some() && event.file() == file);
-        let unsynced = run.events(step).filter(|event| event.details().is_unsynced);
+        let mentions_durability = self.durability_remark().is_some();
+        let unsynced = run
+            .events(step)
+            .filter(|event| mentions_durability && event.details().is_unsynced);
         let non_timers = run.events(step).filter(|event| !event.changes_timer());
         // An essential remark is about an effect, and may take the change's place in the sentence.
         // The one for the first wrong step is about the whole step.

@@ -31,6 +31,20 @@ fn sketch_with_task() -> Sketch {
 }
 
 #[test]
+fn a_change_is_located_at_its_own_line_and_not_at_a_harmless_write() {
+    let mut run = sketch_with_task();
+    run.step(1, "timer", "Commit").change("commit", "0", "1");
+    run.runs(&["advance"]);
+    run.effect("write", "")
+        .detail("name", "hints")
+        .detail("at", TASK_LINE)
+        .detail("is_unsynced", true);
+    run.step(1, "op", "Read").answer("Value(1)");
+
+    assert_contains(&run.look_at(""), "commit 0 → 1 [task.rs:12]");
+}
+
+#[test]
 fn lists_the_learners_last_step_even_if_the_list_is_full() {
     for earlier_responses in [0, 3] {
         let mut run = sketch_with_task();
