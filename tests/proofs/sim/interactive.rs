@@ -1,6 +1,6 @@
 //! An interactive run: each choice leads where the simulator says, and the way back is the shorter path.
 
-use crate::{commit, election, lease, stage};
+use crate::{commit, election, lease, odd, stage};
 use commit::Process;
 use election::{Bug, Raft};
 use lease::Lease;
@@ -79,6 +79,25 @@ fn a_fault_is_only_reported_if_the_handler_reaches_it() {
         let frame = InteractiveRun::on(&scene, vec![step]).look(1);
         assert!(frame.said[0].contains(clause), "{:?}", frame.said);
         assert_eq!(frame.nodes[0].state, state, "{fault}");
+    }
+}
+
+#[test]
+fn a_handler_that_stops_its_node_is_not_reported_as_interrupted() {
+    let scenario = odd::scenario(odd::Odd::Panics).stops_on("the sum is");
+    let scene = Scene::new("stopping", scenario, ()).asking([(node::Addr(0), 1)]);
+    let start = InteractiveRun::on(&scene, Vec::new()).look(0);
+    let request = deed(&start, Topic::Ask, 0, "Ask");
+    let ask = request.steps.last().expect("a step");
+
+    for (fault, clause) in [
+        ("cut 1", "the crash misses"),
+        ("stall 1", "the pause misses"),
+    ] {
+        let step = format!("{ask} | {fault}").parse().expect("a choice");
+        let frame = InteractiveRun::on(&scene, vec![step]).look(1);
+        assert!(frame.said[0].contains(clause), "{:?}", frame.said);
+        assert_eq!(frame.nodes[0].state, "down", "{fault}");
     }
 }
 

@@ -167,7 +167,8 @@ impl<N: Node> Host<N> {
     /// Returns the faults from [`Self::script_next`] that haven't happened.
     pub(crate) fn unused_faults(&self) -> UnusedFaults {
         UnusedFaults {
-            interruption: self.planned_interruption.is_some(),
+            // A node that stops itself drops the plan, along with its handler's effects.
+            interruption: self.planned_interruption.is_some() || self.stopped.is_some(),
             sync: !self.scripted_syncs.is_empty(),
         }
     }
