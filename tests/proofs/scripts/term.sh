@@ -230,7 +230,7 @@ earlier() {
   rust=$(pinned ann)
   solve ann rpc
   upload ann first/ann_1_101_rpc.zip labs/rpc
-  # That release's sandbox can't reach a linker outside of /usr, and Ann's code is our own.
+  # Ann's code is our own, and an earlier release's sandbox may not reach this machine's linker.
   lab old course grade ../first rpc --stages 1-2 --no-sandbox --roster "$given/canvas.csv" --out ../results
   mkdir ../late
   lab instructor course grade ../late week-1 --out ../results --dry-run
@@ -243,7 +243,7 @@ earlier() {
   for name in lock cache hash-ring; do
     lab instructor course handout "../$name" "$name" --stages 1 --yes
   done
-  # Ann's tests for rpc wouldn't compile with this release's simulator.
+  # Ann's tests for rpc are from another release, so they may not compile with this one's simulator.
   if lab lock update ../ann; then fail "an update has left a lab at an earlier release"; fi
   said "it doesn't have rpc"
   lab instructor course handout ../so-far rpc lock --yes

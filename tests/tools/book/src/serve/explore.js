@@ -72,7 +72,7 @@ const post = async (lab, query) => {
 };
 
 /**
- * Returns a text that changes with each save, or `undefined` if the server is down, which the next step will report.
+ * Returns a string that changes with each save, or `undefined` if the server is down, which the next step will report.
  * @type {(lab: string) => Promise<string | undefined>}
  */
 const codeVersion = (lab) =>
