@@ -320,6 +320,8 @@ async function changedCode() {
       await button('Run again');
       await notice.waitFor({ state: 'detached' });
       must((await page.locator('.le-invariants .le-fails').count()) === edits.length, 'the verdict is for the old code');
+      const ticks = await page.locator('.le-invariants [data-key="check"]').count();
+      must(edits.length ? ticks === 0 : ticks > 0, `${ticks} invariants have a tick`);
     }
   });
   await check('the replay of a saved path has lines and a takeover, and follows each save', async () => {

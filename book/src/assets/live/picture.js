@@ -14,6 +14,16 @@ import { Playback } from './playback.js';
 import { TimeDiagram } from './time-diagram.js';
 
 /**
+ * Says how to show an invariant. The checks stop at the first violation, so the same event may have broken others too.
+ * @param {boolean} isBroken @param {Frame} frame
+ */
+const invariantStatus = (isBroken, frame) => {
+  if (isBroken) return { className: 'lv-fails', mark: icon('cross'), label: 'is broken' };
+  if (frame.broken) return { className: 'lv-unchecked', mark: icon('unknown'), label: 'is no longer checked' };
+  return { className: 'lv-holds', mark: icon('check'), label: 'holds' };
+};
+
+/**
  * What surrounds the picture: the free picture of a lab, or a puzzle.
  * @typedef {object} Setting
  * @property {string} title
@@ -163,11 +173,11 @@ export class Picture {
     patch(
       this.part('invariants'),
       html`${frame.invariants.map(({ name, broken }) => {
-        const mark = icon(broken ? 'cross' : 'check');
+        const { className, mark, label } = invariantStatus(broken, frame);
         return html`<li><button type="button"
- class="${broken ? 'lv-fails' : 'lv-holds'}" data-name="${name}"
+ class="${className}" data-name="${name}"
  aria-expanded="${String(name === this.explained)}"
- aria-label="${shortName(name)} ${broken ? 'is broken' : 'holds'}">${mark}${shortName(name)}</button></li>`;
+ aria-label="${shortName(name)} ${label}">${mark}${shortName(name)}</button></li>`;
       })}`,
     );
     const meaning = frame.invariants.find(({ name }) => name === this.explained)?.words.replace(/\.$/, '');

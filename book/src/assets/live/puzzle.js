@@ -184,7 +184,7 @@ This breaks the invariant <i>${shortName(invariant)}</i>. ${lesson}</p>`;
       { broken, run } = frame;
     const shown = this.shown !== '' && this.shown === run.moves.join(),
       again = button('again', 'again', 'Start over'),
-      holds = html`The invariant <i>${shortName(puzzle.invariant)}</i> holds.`;
+      holds = !broken && html`The invariant <i>${shortName(puzzle.invariant)}</i> holds.`;
     const words = this.story?.caption(frame),
       caption = words && html`<p class="lv-caption">${!run.bug && html`<small>Without the bug:</small> `}${words}</p>`;
     if (!run.bug && !broken) {

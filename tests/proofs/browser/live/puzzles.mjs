@@ -36,6 +36,7 @@ export async function solve(page, url, run) {
   await play(reader, solution);
   await expect(reader, 'solved');
   must((await reader.find('.lv-fails').count()) === 1, 'no invariant is red');
+  must((await reader.find('.lv-holds').count()) === 0, 'an invariant is green after the checks have stopped');
   const said = await reader.find('.lv-outcome').textContent(), invariant = await reader.find('.lv-fails').textContent();
   must(said.startsWith(`Solved. ${ending}\nThis breaks the invariant ${invariant}.`), said);
   must(ending.endsWith('.') && !ending.includes(invariant), `not in plain words: ${ending}`);

@@ -71,9 +71,13 @@ export const notes = ({ frame, saved, left_out: leftOut = [], output }, lab, unt
 /** @type {(frame?: Frame) => Markup} */
 export const invariants = (frame) =>
   html`${frame?.watched.map(named).map((name) => {
-    const isBroken = name === named(frame.broken?.invariant ?? '');
-    const mark = icon(isBroken ? 'cross' : 'check');
-    return html`<li class="${isBroken && 'le-fails'}">${mark}${name}${isBroken && ': broken'}</li>`;
+    if (!frame.broken) return html`<li>${icon('check')}${name}</li>`;
+
+    // The checks stop at the first violation, so the same step may have broken this invariant too.
+    if (name !== named(frame.broken.invariant)) {
+      return html`<li class="le-unchecked">${icon('unknown')}${name}: unknown</li>`;
+    }
+    return html`<li class="le-fails">${icon('cross')}${name}: broken</li>`;
   })}`;
 
 /** @type {(view: unknown) => Record<string, unknown>} */
