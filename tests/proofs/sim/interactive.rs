@@ -285,6 +285,10 @@ fn a_recorded_run_is_taken_up_until_it_breaks_the_same() {
     let mixed: [Box<dyn AnyScene>; 2] = [Box::new(lending(false)), Box::new(election(Bug::NoSync))];
     assert_eq!(retrace(&mixed, &trace), Some((1, path.clone(), Vec::new())));
     assert_eq!(mixed[1].look(path.clone(), 1).hash, frame.hash);
+    // A scene that can't see this violation says so.
+    let blind = Scene::new("blind", voters(Bug::NoSync), ());
+    let (_, _, left_out) = retrace(&[blind], &trace).expect("the nodes are the scene's");
+    assert!(left_out[0].contains("Election safety"), "{left_out:?}");
     // Other code: the same run, and all is well.
     let right = election(Bug::None);
     assert_eq!(InteractiveRun::on(&right, path).look(1).broken, None);

@@ -33,7 +33,7 @@ pub fn retrace(
     Some((index, path, left_out))
 }
 
-/// Follows `trace` in `scene`. Returns the path, and descriptions of the events that were left out.
+/// Follows `trace` in `scene`. Returns the path, and descriptions of what was left out.
 pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, Vec<String>) {
     let mut follower = Follower {
         run: InteractiveRun::new(scene),
@@ -53,6 +53,20 @@ pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, 
         if !follower.follow_event(event, &sentences[i], &trace.events[i + 1..]) {
             break;
         }
+    }
+
+    // Otherwise the run would end in nothing but green ticks, as if the bug were fixed. Every
+    // scene notices a panic, without listing it.
+    if let Some(violation) = &trace.violation
+        && !scene.watched.contains(&violation.invariant.as_str())
+        && !violation.invariant.ends_with("no panic")
+        && !follower.is_broken()
+    {
+        let check = format!(
+            "the check that the run failed, {}, because this scene doesn't list it",
+            violation.invariant
+        );
+        follower.left_out.insert(0, check);
     }
     (follower.run.path, follower.left_out)
 }
