@@ -77,6 +77,7 @@ await check('the filter keeps the steps that name a value', async () => {
 await check('without its fault the run passes, and the page marks where the two part', async () => {
   await press('Switch off fault 1');
   await shows('holds', 'This run passes');
+  await shows('title', "without the original run's fault 1");
   await shows('parting', 'The two runs diverge here');
   must(await page.getByLabel('Name of the test').isHidden(), 'a run that passes can be kept');
   await press('Back to the failure');

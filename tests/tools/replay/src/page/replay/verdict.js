@@ -26,7 +26,8 @@ const lookAt = ({ look_at: pointers, advice }) => {
  * @param {Story['head']} head
  */
 const fullTitle = ({ lab, title, test, replay }) => {
-  const without = replay?.without && `without fault ${replay.without}`;
+  // The faults that remain are numbered from 1 again.
+  const without = replay?.without && `without the original run's fault ${replay.without}`;
   const takeover = replay?.from && `by hand after step ${replay.from}`;
   return [lab, title, test, without, takeover].filter(Boolean).join(' · ');
 };
