@@ -99,7 +99,7 @@ impl<N: Node> Checker<N> for Progress {
             } else {
                 format!("at its deadline, {deadline}")
             };
-            let message = format!("{op:?} was first asked at {asked}, and has no answer {when}");
+            let message = format!("{op:?} was asked at {asked}, and has no answer {when}");
             let violation = Violation::new(self.invariant, message).at([operation.last.node]);
             return Err(violation.about([operation.id()]).since(deadline));
         }
