@@ -196,10 +196,13 @@ fn accept_loop(listener: &TcpListener, site: &Arc<Site>) {
 /// Serves a single request. Local connections are cheap, so keep-alive would only tie up a thread.
 fn handle_connection(stream: &TcpStream, site: &Site) {
     match http::Request::read(stream) {
-        Ok(request) if request.path.starts_with("/.lab/events") && request.has_local_host() => {
+        Ok(Some(request))
+            if request.path.starts_with("/.lab/events") && request.has_local_host() =>
+        {
             live::stream(stream, site, &request.path)
         }
-        Ok(request) => answer::respond(&request, site).write(stream),
+        Ok(Some(request)) => answer::respond(&request, site).write(stream),
+        Ok(None) => {}
         Err(rejection) => rejection.write(stream),
     }
 }

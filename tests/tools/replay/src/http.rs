@@ -46,12 +46,18 @@ pub struct Response {
 
 impl Request {
     /// Reads one request. For a malformed or overlong request, the error is the response to send.
-    pub fn read(stream: &TcpStream) -> Result<Self, Response> {
+    ///
+    /// Returns `None` if the client doesn't send anything. A browser opens connections ahead of
+    /// time, and would take an error on one of those for the response to its next request.
+    pub fn read(stream: &TcpStream) -> Result<Option<Self>, Response> {
         let bad_request = |message: &str| Response::text(400, message);
         let _ = stream.set_read_timeout(Some(IO_TIMEOUT));
         let _ = stream.set_write_timeout(Some(IO_TIMEOUT));
 
         let mut buffer = Vec::new();
+        if !read_more(stream, &mut buffer) {
+            return Ok(None);
+        }
         let (mut request, body_len) = loop {
             if let Some(parsed) = Self::parse(&buffer).map_err(bad_request)? {
                 break parsed;
@@ -74,7 +80,7 @@ impl Request {
             }
         }
         request.body.truncate(body_len);
-        Ok(request)
+        Ok(Some(request))
     }
 
     /// Returns the request at the start of `bytes` and its body's full length, or `None` if its
@@ -200,10 +206,25 @@ pub fn head(status: u16, content_type: &str, extra_headers: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::net::TcpListener;
 
     fn parse_request(lines: &str) -> Request {
         let parsed = Request::parse(format!("{lines}\r\n\r\n").as_bytes());
         parsed.unwrap().expect("the request is complete").0
+    }
+
+    fn read_after_sending(bytes: &[u8]) -> Result<Option<Request>, Response> {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let mut client = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+        client.write_all(bytes).unwrap();
+        drop(client);
+        Request::read(&listener.accept().unwrap().0)
+    }
+
+    #[test]
+    fn an_unused_connection_gets_no_response() {
+        assert!(matches!(read_after_sending(b""), Ok(None)));
+        assert!(read_after_sending(b"GET / HT").is_err_and(|response| response.status == 400));
     }
 
     #[test]

@@ -113,7 +113,8 @@ fn serve(tests: &CargoTests, port: u16, open_browser: bool) -> Result<ExitCode, 
         loop {
             let (stream, _) = listener.accept()?;
             scope.spawn(move || match Request::read(&stream) {
-                Ok(request) => route(&request, replay_page, tests).write(&stream),
+                Ok(Some(request)) => route(&request, replay_page, tests).write(&stream),
+                Ok(None) => {}
                 Err(rejection) => rejection.write(&stream),
             });
         }
