@@ -69,9 +69,14 @@ fn scenes() -> Vec<Scene<Raft>> {
     let transfers = THREE.map(Op::Transfer);
     let asks = [&writes[..], &[Op::Read], &transfers[..]].concat();
     vec![
-        Scene::new("election", manual(1, &THREE), UntilACrash::default()).watching(ELECTED),
-        Scene::new("five", manual(1, &FIVE), UntilACrash::default()).watching(ELECTED),
+        Scene::new("election", manual(1, &THREE), UntilACrash::default())
+            .until_a_crash()
+            .watching(ELECTED),
+        Scene::new("five", manual(1, &FIVE), UntilACrash::default())
+            .until_a_crash()
+            .watching(ELECTED),
         Scene::new("logs", manual(2, &THREE), UntilACrash::default())
+            .until_a_crash()
             .watching(ELECTED)
             .watching(REPLICATED)
             .asking(each(&THREE, &writes)),

@@ -213,6 +213,8 @@ async function raft() {
     await steps(page, 4);
     must((await stateOf(page, 'S3')).includes('Follower'), 'back is elsewhere');
     await accessible(page, ['light', 'coal']);
+    const invariants = await page.locator('.le-invariants li').allTextContents();
+    must(invariants.length && invariants.every((text) => text.includes('not checked after a crash')), invariants.join());
     await done(page);
   });
   await check('raft: one link is cut and repaired', async () => {

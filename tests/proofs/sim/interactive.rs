@@ -83,6 +83,20 @@ fn a_fault_is_only_reported_if_the_handler_reaches_it() {
 }
 
 #[test]
+fn a_scene_that_stops_checking_at_a_crash_says_so_even_after_the_restart() {
+    let is_unchecked = |scene: &Scene<Raft>, steps: &[&str]| {
+        let path = steps.iter().map(|step| step.parse().expect("a choice"));
+        let run = InteractiveRun::on(scene, path.collect());
+        run.look(1).is_unchecked
+    };
+    let scene = election(Bug::None).until_a_crash();
+
+    assert!(!is_unchecked(&scene, &[]));
+    assert!(is_unchecked(&scene, &["crash 1", "restart 1"]));
+    assert!(!is_unchecked(&election(Bug::None), &["crash 1"]));
+}
+
+#[test]
 fn a_handler_that_stops_its_node_is_not_reported_as_interrupted() {
     let scenario = odd::scenario(odd::Odd::Panics).stops_on("the sum is");
     let scene = Scene::new("stopping", scenario, ()).asking([(node::Addr(0), 1)]);

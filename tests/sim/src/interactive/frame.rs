@@ -11,7 +11,7 @@ use crate::machine::Machine;
 use crate::panics::Panic;
 use crate::runs::Failure;
 use crate::script::Script;
-use crate::trace::{Trace, figure};
+use crate::trace::{Kind, Trace, figure};
 use node::{Addr, Node};
 use serde::Serialize;
 use serde_json::Value;
@@ -42,6 +42,8 @@ pub struct Frame {
     pub parted: Option<Parted>,
     /// The names of the invariants that are being checked.
     pub watched: Vec<String>,
+    /// A node has crashed, and this scene doesn't check those invariants after a crash.
+    pub is_unchecked: bool,
     /// What happened so far.
     pub trace: Trace,
     /// The trace as the HTML list that the page's player reads.
@@ -200,6 +202,8 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playba
             .iter()
             .map(|name| (*name).to_owned())
             .collect(),
+        is_unchecked: scene.stops_at_crash
+            && trace.events.iter().any(|event| event.k == Kind::Crash),
         figure: figure(&trace, "by-hand"),
         trace,
     }

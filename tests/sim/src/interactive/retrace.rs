@@ -16,7 +16,7 @@ const MIN_WAIT_MICROS: u64 = 5_000;
 const MAX_STEPS: usize = 300;
 
 /// Follows `trace` in the scene that matches it best. Returns that scene's index, the path, and a
-/// description of each event that was left out. Returns `None` if no scene has the run's nodes.
+/// list of what was left out. Returns `None` if no scene has the run's nodes.
 ///
 /// The path only approximates the run. It has no short delays, no clock faults and no faults inside
 /// handlers, and it ends as soon as the current code breaks an invariant.
@@ -63,7 +63,7 @@ pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, 
         && !follower.is_broken()
     {
         let check = format!(
-            "the check that the run failed, {}, because this scene doesn't list it",
+            "possibly the check that the run failed, {}, which this scene doesn't list",
             violation.invariant
         );
         follower.left_out.insert(0, check);

@@ -13,6 +13,7 @@ pub struct Scene<N: Node> {
     pub(super) scenario: Scenario<N>,
     pub(super) checker: Erased<N>,
     pub(super) watched: Vec<&'static str>,
+    pub(super) stops_at_crash: bool,
     pub(super) asks: Vec<(Addr, N::Op)>,
     /// How far time advances in one step, or `None` in an untimed scene.
     pub(super) wait: Option<Duration>,
@@ -30,6 +31,7 @@ impl<N: Node> Scene<N> {
             scenario,
             checker: Erased::new(checker),
             watched: Vec::new(),
+            stops_at_crash: false,
             asks: Vec::new(),
             wait: None,
         }
@@ -38,6 +40,12 @@ impl<N: Node> Scene<N> {
     /// Lists the names of the checker's invariants, for the page to show.
     pub fn watching(mut self, names: impl IntoIterator<Item = &'static str>) -> Self {
         self.watched.extend(names);
+        self
+    }
+
+    /// Tells the page that the checker ignores everything after the first crash.
+    pub fn until_a_crash(mut self) -> Self {
+        self.stops_at_crash = true;
         self
     }
 
@@ -62,6 +70,7 @@ impl<N: Node> Scene<N> {
             scenario,
             checker: self.checker.clone(),
             watched: self.watched.clone(),
+            stops_at_crash: self.stops_at_crash,
             asks: self.asks.clone(),
             wait: self.wait,
         }

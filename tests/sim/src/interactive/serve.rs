@@ -104,7 +104,7 @@ fn read_question(file: &Path) -> Result<Question, String> {
     serde_json::from_str(&text).map_err(|err| err.to_string())
 }
 
-/// Plays the requested path or recorded run. Returns the frame, and the events that were left out.
+/// Plays the requested path or recorded run. Returns the frame, and what was left out.
 fn build_frame(
     scenes: &[impl AsRef<dyn AnyScene>],
     question: &Question,
