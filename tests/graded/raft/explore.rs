@@ -9,7 +9,7 @@ pub(crate) mod support {
 use dist_raft::{Change, Op, Raft};
 use node::Addr;
 use sim::internal::interactive::{self, Scene};
-use sim::{Checker, Event, Step, Violation, grade, ms};
+use sim::{grade, ms};
 use support::*;
 
 /// Pairs each server with each operation.
@@ -19,27 +19,6 @@ fn each(servers: &[Addr], ops: &[Op]) -> Vec<(Addr, Op)> {
         ops.iter().map(move |op| (server, op.clone()))
     };
     servers.iter().flat_map(of).collect()
-}
-
-/// Checks safety only up to the first crash. Before stage 3 there's no disk, so a server that
-/// crashes forgets its vote and its log, no matter what the learner's code does.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-struct UntilACrash {
-    safety: Safety,
-    over: bool,
-}
-
-impl Checker<Raft> for UntilACrash {
-    fn watches_messages(&self) -> bool {
-        Checker::<Raft>::watches_messages(&self.safety)
-    }
-    fn after(&mut self, step: &Step<'_, Raft>) -> Result<(), Violation> {
-        self.over |= matches!(step.event, Event::Crash);
-        match self.over {
-            true => Ok(()),
-            false => self.safety.after(step),
-        }
-    }
 }
 
 const ELECTED: [&str; 2] = ["G-I1 ElectionSafety", "G-I6 Monotonic"];
@@ -69,13 +48,11 @@ fn scenes() -> Vec<Scene<Raft>> {
     let transfers = THREE.map(Op::Transfer);
     let asks = [&writes[..], &[Op::Read], &transfers[..]].concat();
     vec![
-        Scene::new("election", manual(1, &THREE), UntilACrash::default())
-            .until_a_crash()
-            .watching(ELECTED),
-        Scene::new("five", manual(1, &FIVE), UntilACrash::default())
-            .until_a_crash()
-            .watching(ELECTED),
-        Scene::new("logs", manual(2, &THREE), UntilACrash::default())
+        // Before stage 3 there's no disk, so a server that crashes forgets its vote and its log, no
+        // matter what the learner's code does.
+        Scene::new("election", manual(1, &THREE), safety()).until_a_crash().watching(ELECTED),
+        Scene::new("five", manual(1, &FIVE), safety()).until_a_crash().watching(ELECTED),
+        Scene::new("logs", manual(2, &THREE), safety())
             .until_a_crash()
             .watching(ELECTED)
             .watching(REPLICATED)

@@ -117,6 +117,16 @@ async function byKeyboard() {
     await accessible(page, ['light', 'coal']);
     await page.keyboard.press('Escape');
   });
+  await check('a crash of the server takes the tick from the one invariant that is no longer checked', async () => {
+    const unchecked = (shown) => shown.locator('.le-invariants .le-unchecked').allTextContents();
+    const again = await open(link);
+    must((await unchecked(again)).length === 0, 'the crash of a client has stopped a check');
+    await choose(again, /^lock server/, 'Crash');
+    await steps(again, 10);
+    const stopped = (await unchecked(again)).join();
+    must(stopped === 'ServiceMutex: not checked after a crash', stopped);
+    await done(again);
+  });
   await check('the link leads to the same state; the browser’s Back is a step back', async () => {
     const before = await at(page), again = await open(link);
     must((await at(again)).join() === before.join(), 'the link leads elsewhere');

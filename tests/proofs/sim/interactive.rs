@@ -87,7 +87,7 @@ fn a_scene_that_stops_checking_at_a_crash_says_so_even_after_the_restart() {
     let is_unchecked = |scene: &Scene<Raft>, steps: &[&str]| {
         let path = steps.iter().map(|step| step.parse().expect("a choice"));
         let run = InteractiveRun::on(scene, path.collect());
-        run.look(1).is_unchecked
+        run.look(1).unchecked == ["Election safety"]
     };
     let scene = election(Bug::None).until_a_crash();
 
@@ -303,6 +303,10 @@ fn a_recorded_run_is_taken_up_until_it_breaks_the_same() {
     let blind = Scene::new("blind", voters(Bug::NoSync), ());
     let (_, _, left_out) = retrace(&[blind], &trace).expect("the nodes are the scene's");
     assert!(left_out[0].contains("Election safety"), "{left_out:?}");
+    // The second leader needs a crash, so a scene that stops checking there doesn't see it.
+    let lenient = election(Bug::NoSync).until_a_crash();
+    let frame = InteractiveRun::on(&lenient, path.clone()).look(1);
+    assert_eq!(frame.broken, None);
     // Other code: the same run, and all is well.
     let right = election(Bug::None);
     assert_eq!(InteractiveRun::on(&right, path).look(1).broken, None);

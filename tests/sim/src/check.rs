@@ -138,6 +138,14 @@ pub trait Checker<N: Node>: Clone + Eq + Hash + 'static {
     fn blind_spot(&self, _scenario: &Scenario<N>, _has_calls: bool) -> Option<&'static str> {
         None
     }
+
+    /// Returns whether the checker still checks `invariant`, or `None` if it has nothing to say
+    /// about it. A checker that gives up after a crash must implement this, or `cargo lab explore`
+    /// keeps showing a green tick.
+    #[doc(hidden)]
+    fn still_checks(&self, _invariant: &str) -> Option<bool> {
+        None
+    }
 }
 
 /// Something that happened at a node.
@@ -400,6 +408,12 @@ macro_rules! impl_checker_for_tuple {
                 // The tuple only has a blind spot if every member has one.
                 let reasons: &[&'static str] = &[$($name.blind_spot(scenario, has_calls)?),*];
                 reasons.first().copied()
+            }
+            #[allow(non_snake_case, unused_variables)]
+            fn still_checks(&self, invariant: &str) -> Option<bool> {
+                let ($($name,)*) = self;
+                // It's enough if one member still checks it, and `Some(true)` is the maximum.
+                None$(.max($name.still_checks(invariant)))*
             }
         }
     };

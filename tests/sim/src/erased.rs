@@ -35,6 +35,7 @@ trait DynChecker<N: Node>: Any {
     fn so_far(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;
     fn watches_messages(&self) -> bool;
     fn blind_spot(&self, scenario: &Scenario<N>, has_calls: bool) -> Option<&'static str>;
+    fn still_checks(&self, invariant: &str) -> Option<bool>;
     fn clone_box(&self) -> Box<dyn DynChecker<N>>;
     fn dyn_eq(&self, other: &dyn Any) -> bool;
     fn dyn_hash(&self, hasher: &mut dyn Hasher);
@@ -60,6 +61,10 @@ impl<N: Node, C: Checker<N>> DynChecker<N> for C {
 
     fn blind_spot(&self, scenario: &Scenario<N>, has_calls: bool) -> Option<&'static str> {
         Checker::blind_spot(self, scenario, has_calls)
+    }
+
+    fn still_checks(&self, invariant: &str) -> Option<bool> {
+        Checker::still_checks(self, invariant)
     }
 
     fn clone_box(&self) -> Box<dyn DynChecker<N>> {
@@ -119,5 +124,9 @@ impl<N: Node> Checker<N> for Erased<N> {
 
     fn blind_spot(&self, scenario: &Scenario<N>, has_calls: bool) -> Option<&'static str> {
         self.0.blind_spot(scenario, has_calls)
+    }
+
+    fn still_checks(&self, invariant: &str) -> Option<bool> {
+        self.0.still_checks(invariant)
     }
 }

@@ -4,6 +4,8 @@ use node::Addr;
 use sim::{Checker, Step, Violation};
 use std::time::Duration;
 
+const NAME: &str = "D-I5 ConservativeClient";
+
 /// **D-I5 ConservativeClient**: see `invariants.md`. Compares each client's deadline with the
 /// expiry of its lease, in true time.
 ///
@@ -19,6 +21,10 @@ pub struct ConservativeClient {
 const ROUNDING: Duration = Duration::from_micros(3);
 
 impl Checker<Cast> for ConservativeClient {
+    fn still_checks(&self, invariant: &str) -> Option<bool> {
+        (invariant == NAME).then_some(!self.crashed)
+    }
+
     fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
         let servers = || step.views().filter(|(_, v)| matches!(v, View::Server(_)));
         self.crashed |= self.servers.crashed(step);
@@ -42,7 +48,7 @@ impl Checker<Cast> for ConservativeClient {
 fn judge(step: &Step<'_, Cast>, client: Addr, held: &HeldView) -> Result<(), Violation> {
     let broken = |what: String| {
         let message = format!("{client} considers itself the holder of `{}` {what}", held.name);
-        Err(Violation::new("D-I5 ConservativeClient", message).at([client]))
+        Err(Violation::new(NAME, message).at([client]))
     };
     let Some(valid_until) = held.valid_until else {
         return Ok(());

@@ -4,6 +4,8 @@ use node::Addr;
 use sim::internal::Map;
 use sim::{Checker, Step, Violation};
 
+const NAME: &str = "D-I1 ServiceMutex";
+
 /// **D-I1 ServiceMutex**: see `invariants.md`. Compares the clients' views.
 ///
 /// This version is for replicated services, where a grant involves more than one server's lease.
@@ -11,6 +13,10 @@ use sim::{Checker, Step, Violation};
 pub struct OneHolder;
 
 impl Checker<Cast> for OneHolder {
+    fn still_checks(&self, invariant: &str) -> Option<bool> {
+        (invariant == NAME).then_some(true)
+    }
+
     fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
         let mut holders: Map<&Name, (Addr, &Owner)> = Map::new();
         for (addr, view) in step.views() {
@@ -22,7 +28,7 @@ impl Checker<Cast> for OneHolder {
                         "{other} and {addr} both hold `{}`, as {owner} and {}",
                         held.name, held.owner
                     );
-                    return Err(Violation::new("D-I1 ServiceMutex", message).at([other, addr]));
+                    return Err(Violation::new(NAME, message).at([other, addr]));
                 }
             }
         }

@@ -3,6 +3,8 @@ use dist_lock::{Cast, Name, Owner, Token, View};
 use sim::internal::drift::shortest;
 use sim::{Checker, SimTime, Step, Violation};
 
+const NAME: &str = "D-I1 ServiceMutex";
+
 /// **D-I1 ServiceMutex**: see `invariants.md`. Compares each new lease with the earlier grants, in
 /// true time.
 ///
@@ -27,6 +29,10 @@ struct Grant {
 impl Checker<Cast> for ServiceMutex {
     fn watches_messages(&self) -> bool {
         true
+    }
+
+    fn still_checks(&self, invariant: &str) -> Option<bool> {
+        (invariant == NAME).then_some(!self.crashed)
     }
 
     fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
@@ -58,7 +64,7 @@ impl Checker<Cast> for ServiceMutex {
             }
             if let Some(other) = self.grants.iter().find(|g| g.name == lease.name) {
                 return Err(Violation::new(
-                    "D-I1 ServiceMutex",
+                    NAME,
                     format!(
                         "{} was granted `{}`, but the lease of {} had neither expired nor been \
                          released",

@@ -5,13 +5,14 @@
 
 use super::offer::{self, Offer};
 use super::{PATH_ERROR, Playback, Scene};
+use crate::check::Checker;
 use crate::explore::Choice;
 use crate::explore::fasthash::fingerprint;
 use crate::machine::Machine;
 use crate::panics::Panic;
 use crate::runs::Failure;
 use crate::script::Script;
-use crate::trace::{Kind, Trace, figure};
+use crate::trace::{Trace, figure};
 use node::{Addr, Node};
 use serde::Serialize;
 use serde_json::Value;
@@ -40,10 +41,10 @@ pub struct Frame {
     pub broken: Option<Broken>,
     /// The first step of the requested path that can't be taken, if there is one.
     pub parted: Option<Parted>,
-    /// The names of the invariants that are being checked.
+    /// The names of the invariants that the page shows.
     pub watched: Vec<String>,
-    /// A node has crashed, and this scene doesn't check those invariants after a crash.
-    pub is_unchecked: bool,
+    /// Those of `watched` that are no longer checked, because a node crashed.
+    pub unchecked: Vec<String>,
     /// What happened so far.
     pub trace: Trace,
     /// The trace as the HTML list that the page's player reads.
@@ -96,6 +97,7 @@ pub(super) struct EndState {
     states: Vec<&'static str>,
     views: Vec<Option<Value>>,
     pub(super) offers: Vec<Offer>,
+    unchecked: Vec<String>,
 }
 
 /// Returns each node's view as JSON.
@@ -116,6 +118,12 @@ impl EndState {
             states: snapshot.machines.iter().map(describe_state).collect(),
             views: views(script),
             offers: offer::offers(scene, script, &snapshot),
+            unchecked: scene
+                .watched
+                .iter()
+                .filter(|name| snapshot.checker.still_checks(name) == Some(false))
+                .map(|name| (*name).to_owned())
+                .collect(),
         }
     }
 }
@@ -202,8 +210,7 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playba
             .iter()
             .map(|name| (*name).to_owned())
             .collect(),
-        is_unchecked: scene.stops_at_crash
-            && trace.events.iter().any(|event| event.k == Kind::Crash),
+        unchecked: end_state.map(|end| end.unchecked).unwrap_or_default(),
         figure: figure(&trace, "by-hand"),
         trace,
     }

@@ -62,18 +62,19 @@ pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, 
         && !violation.invariant.ends_with("no panic")
         && !follower.is_broken()
     {
-        let check = format!(
-            "possibly the check that the run failed, {}, which this scene doesn't list",
-            violation.invariant
+        let failure = format!(
+            "possibly the failure itself: this scene doesn't list the invariant “{}”, so a path \
+             that passes here may not mean that you've fixed it",
+            violation.invariant.trim_start_matches("the kit: ")
         );
-        follower.left_out.insert(0, check);
+        follower.left_out.insert(0, failure);
     }
     (follower.run.path, follower.left_out)
 }
 
 struct Follower<'s, 't, N: Node> {
     run: InteractiveRun<'s, N>,
-    /// One sentence for each event that was left out.
+    /// Describes what was left out, usually with one sentence for each event.
     left_out: Vec<String>,
     /// Maps the ID of a message, or of a copy, to the original's `Send` event.
     sent: BTreeMap<u64, &'t Event>,

@@ -1,6 +1,6 @@
 //! The setups that a lab offers in `cargo lab explore`.
 
-use crate::check::Checker;
+use crate::check::{Checker, Event, Step, Violation};
 use crate::erased::Erased;
 use crate::scenario::{Place, Scenario};
 use node::{Addr, Node};
@@ -13,7 +13,6 @@ pub struct Scene<N: Node> {
     pub(super) scenario: Scenario<N>,
     pub(super) checker: Erased<N>,
     pub(super) watched: Vec<&'static str>,
-    pub(super) stops_at_crash: bool,
     pub(super) asks: Vec<(Addr, N::Op)>,
     /// How far time advances in one step, or `None` in an untimed scene.
     pub(super) wait: Option<Duration>,
@@ -31,7 +30,6 @@ impl<N: Node> Scene<N> {
             scenario,
             checker: Erased::new(checker),
             watched: Vec::new(),
-            stops_at_crash: false,
             asks: Vec::new(),
             wait: None,
         }
@@ -43,9 +41,10 @@ impl<N: Node> Scene<N> {
         self
     }
 
-    /// Tells the page that the checker ignores everything after the first crash.
+    /// Stops checking the invariants at the first crash. From then on, the page shows them as
+    /// unchecked.
     pub fn until_a_crash(mut self) -> Self {
-        self.stops_at_crash = true;
+        self.checker = Erased::new(UntilACrash(Some(self.checker)));
         self
     }
 
@@ -70,7 +69,6 @@ impl<N: Node> Scene<N> {
             scenario,
             checker: self.checker.clone(),
             watched: self.watched.clone(),
-            stops_at_crash: self.stops_at_crash,
             asks: self.asks.clone(),
             wait: self.wait,
         }
@@ -90,5 +88,35 @@ impl<N: Node> Scene<N> {
     /// Returns a node's display name.
     pub(super) fn name_of(&self, node: Addr) -> String {
         self.scenario.name_of(node)
+    }
+}
+
+/// Holds a checker until the first crash, and then drops it.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct UntilACrash<C>(Option<C>);
+
+impl<N: Node, C: Checker<N>> Checker<N> for UntilACrash<C> {
+    fn after(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
+        if matches!(step.event, Event::Crash) {
+            self.0 = None;
+        }
+        self.0.as_mut().map_or(Ok(()), |inner| inner.after(step))
+    }
+
+    fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
+        self.0.as_mut().map_or(Ok(()), |inner| inner.at_end(step))
+    }
+
+    fn so_far(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
+        self.0.as_mut().map_or(Ok(()), |inner| inner.so_far(step))
+    }
+
+    fn watches_messages(&self) -> bool {
+        self.0.as_ref().is_some_and(Checker::watches_messages)
+    }
+
+    fn still_checks(&self, invariant: &str) -> Option<bool> {
+        let inner = self.0.as_ref();
+        inner.map_or(Some(false), |inner| inner.still_checks(invariant))
     }
 }

@@ -70,8 +70,9 @@ export const notes = ({ frame, saved, left_out: leftOut = [], output }, lab, unt
 
 /** @type {(frame?: Frame) => Markup} */
 export const invariants = (frame) =>
-  html`${frame?.watched.map(named).map((name) => {
-    if (frame.is_unchecked) {
+  html`${frame?.watched.map((invariant) => {
+    const name = named(invariant);
+    if (frame.unchecked.includes(invariant)) {
       return html`<li class="le-unchecked">${icon('unknown')}${name}: not checked after a crash</li>`;
     }
     if (!frame.broken) return html`<li>${icon('check')}${name}</li>`;

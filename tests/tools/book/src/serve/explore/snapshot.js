@@ -16,7 +16,7 @@
  * @typedef {{scene: string, path: string[], said: string[], now: number, hash: string, nodes: NodeSeen[],
  *   offers: Offer[], broken: {invariant: string, message: string, todo: string | null, place: string | null} | null,
  *   parted: {after: number, step: string, why: string} | null, watched: string[],
- *   is_unchecked: boolean, trace: Trace, figure: string}} Frame
+ *   unchecked: string[], trace: Trace, figure: string}} Frame
  */
 /**
  * @typedef {{frame?: Frame, scenes?: {name: string, title: string}[], ended?: {verdict: string, message: string},
