@@ -45,7 +45,8 @@ fn scenes() -> Vec<Scene<Cast>> {
     // In the explorer, a message or a timer can be delayed indefinitely.
     let patient = Duration::from_secs(3_600);
     let truth = || RegistryTruth::of(REGISTRY).unhurried();
-    let wake_ups = || WakeUps::of(REGISTRY, web()).unhurried();
+    let wake_ups = WakeUps::of(REGISTRY, web()).unhurried();
+    let waits = NoBlindWait::of(REGISTRY, WATCHER, web());
     let balancing = balancing();
     let capacity = Capacity::of(balancing.epsilon_permille);
     let members = OnlyMembers::of(REGISTRY, web(), patient);
@@ -60,11 +61,11 @@ fn scenes() -> Vec<Scene<Cast>> {
             .asking(programs(AGENT, &[WEB1]))
             .asking([(REGISTRY, deregister(WEB1))])
             .timed(step),
-        Scene::new("watch", watched(blocking()), (truth(), wake_ups()))
+        Scene::new("watch", watched(blocking()), (truth(), wake_ups, waits))
             .watching([registry, watch])
             .asking(programs(REGISTRY, &[WEB1, WEB2]))
             .timed(step),
-        Scene::new("balancer", balanced(blocking(), balancing), (capacity, members))
+        Scene::new("balancer", balanced(blocking(), balancing), (capacity, members, truth()))
             .watching(["B-I4 Capacity", registry, "B-I9 SafeRetry"])
             .asking(traffic())
             .timed(step),

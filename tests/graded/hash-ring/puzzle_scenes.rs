@@ -1,10 +1,10 @@
 //! The scenes of the puzzles in `tests/graded/hash-ring/puzzles`.
 
 use crate::support::*;
-use hash_ring::{BackendConfig, Cast, CastConfig, Instance, Msg, Op, RequestId, View};
+use hash_ring::{BackendConfig, Cast, CastConfig, Instance, Op};
 use live::{AnyScene, Scene};
 use node::Addr;
-use sim::{Ask, Checker, Event, Scenario, SimTime, Step, Turn, Violation, ms};
+use sim::{Ask, Scenario, Turn, ms};
 use std::time::Duration;
 
 const PACE: Duration = ms(100);
@@ -58,7 +58,7 @@ fn agent() -> AnyScene {
 /// Stage 5.
 fn watch() -> AnyScene {
     let scenario = watched_backends("A watcher follows the registry");
-    Scene::new("watch", ms(150), scenario, NoBlindWait::default())
+    Scene::new("watch", ms(150), scenario, NoBlindWait::of(REGISTRY, WATCHER, web()))
         .watching_from(crate::WORDING, &[WATCH])
         .asking(&[WEB1, WEB2], "leave", "Deregister", |_, _| Op::Registered(false))
         .asking(&[WEB1, WEB2], "join", "Register", |_, _| Op::Registered(true))
@@ -76,71 +76,4 @@ fn two_services() -> AnyScene {
         .asking(&[WEB1, WEB2, MAIL], "leave", "Deregister", |_, _| Op::Registered(false))
         .asking(&[WEB1, WEB2, MAIL], "join", "Register", |_, _| Op::Registered(true))
         .erased()
-}
-
-/// Checks the part of B-I7 that holds whatever the reader does: the registry only keeps the
-/// watcher's query waiting while both have the same list. A query that follows a reply from before
-/// a restart is exempt, because the watcher can't know any better.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-struct NoBlindWait {
-    /// The last query that the registry has answered since its start.
-    answered: Option<RequestId>,
-    follows_old_answer: bool,
-    /// The query being checked, and whether it has reached the registry.
-    query: Option<(RequestId, bool)>,
-    wrong_since: Option<SimTime>,
-}
-
-impl NoBlindWait {
-    fn follow(&mut self, step: &Step<'_, Cast>) {
-        match (step.node, &step.event) {
-            (REGISTRY | WATCHER, Event::Boot | Event::Crash) => *self = Self::default(),
-            (WATCHER, Event::Message { msg: Some(Msg::Tell(id, _)), .. }) => {
-                self.follows_old_answer = self.answered != Some(*id);
-            }
-            (WATCHER, Event::Sent { msg: Msg::Ask(id, _), .. }) => {
-                let is_judged = !std::mem::take(&mut self.follows_old_answer);
-                self.query = is_judged.then_some((*id, false));
-            }
-            (REGISTRY, Event::Message { from: WATCHER, msg: Some(Msg::Ask(id, _)) }) => {
-                self.query = self.query.map(|(query, arrived)| (query, arrived || query == *id));
-            }
-            (REGISTRY, Event::Sent { to: WATCHER, msg: Msg::Tell(id, _) }) => {
-                self.answered = Some(*id);
-                self.query.take_if(|(query, _)| query == id);
-            }
-            _ => {}
-        }
-    }
-}
-
-impl Checker<Cast> for NoBlindWait {
-    fn watches_messages(&self) -> bool {
-        true
-    }
-
-    fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
-        self.follow(step);
-        let (Some(registry), Some(View::Watcher(watcher))) =
-            (catalog(step, REGISTRY), step.view(WATCHER))
-        else {
-            return Ok(());
-        };
-        let service = web();
-        let differs = !passing(registry, &service).keys().eq(watcher.list.keys());
-        if !differs || !matches!(self.query, Some((_, true))) {
-            self.wrong_since = None;
-            return Ok(());
-        }
-        if step.now.since(*self.wrong_since.get_or_insert(step.now)) < ms(200) {
-            return Ok(());
-        }
-        let index = registry.indexes.get(&service).map_or(0, |index| index.0);
-        let text = format!(
-            "the watcher has an old list, but its query is waiting for an index above {}, while the \
-             registry is at {index}",
-            watcher.index.0
-        );
-        Err(Violation::new(WATCH, text).at([REGISTRY, WATCHER]))
-    }
 }

@@ -67,7 +67,7 @@ fn scenes() -> Vec<Scene<Raft>> {
             .watching(REPLICATED)
             .watching(["G-I7 DurableVote", "G-I8 FreshReads"])
             .asking(each(&THREE, &[propose("a"), Op::Read])),
-        Scene::new("snapshots", manual(5, &THREE), safety())
+        Scene::new("snapshots", manual(5, &THREE), (safety(), Told::default()))
             .watching(ELECTED)
             .watching(REPLICATED)
             .watching(["G-I7 DurableVote"])

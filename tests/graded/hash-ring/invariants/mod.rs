@@ -3,12 +3,14 @@
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 
+mod no_blind_wait;
 mod registry_truth;
 mod routing;
 mod served;
 mod wakeups;
 mod watch_convergence;
 
+pub use no_blind_wait::NoBlindWait;
 pub use registry_truth::RegistryTruth;
 pub use routing::{Capacity, OnlyMembers};
 pub use served::{Retries, Served};
