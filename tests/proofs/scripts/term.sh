@@ -230,8 +230,7 @@ earlier() {
   rust=$(pinned ann)
   solve ann rpc
   upload ann first/ann_1_101_rpc.zip labs/rpc
-  # Ann's code is our own, and an earlier release's sandbox may not reach this machine's linker.
-  lab old course grade ../first rpc --stages 1-2 --no-sandbox --roster "$given/canvas.csv" --out ../results
+  lab old course grade ../first rpc --stages 1-2 --roster "$given/canvas.csv" --out ../results
   mkdir ../late
   lab instructor course grade ../late week-1 --out ../results --dry-run
   said "cargo lab course rust $rust"
