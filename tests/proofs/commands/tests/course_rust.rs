@@ -247,9 +247,11 @@ fn a_course_moves_on_from_a_rust_that_is_too_old() {
     lab_with(&copy, "1.95.0", GRADE).ends_with(0);
     let advice = "Move your course to 1.100.0 or later";
     lab_with(&copy, "1.100.1", GRADE).ends_with(3).has(advice);
-    lab_with(&copy, "1.100.1", "course handout ../rust_rejected_out toy")
+    let rejected = beside(&copy, "rust_outgrown_out");
+    lab_with(&copy, "1.100.1", "course handout ../rust_outgrown_out toy")
         .ends_with(2)
         .has(advice);
+    assert!(!rejected.root.exists());
 
     fs::remove_file(copy.path(PIN)).unwrap();
     copy.commit("Remove the pin");
