@@ -84,16 +84,19 @@ fn a_fault_is_only_reported_if_the_handler_reaches_it() {
 
 #[test]
 fn a_scene_that_stops_checking_at_a_crash_says_so_even_after_the_restart() {
-    let is_unchecked = |scene: &Scene<Raft>, steps: &[&str]| {
+    let unchecked = |scene: &Scene<Raft>, steps: &[&str]| {
         let path = steps.iter().map(|step| step.parse().expect("a choice"));
         let run = InteractiveRun::on(scene, path.collect());
-        run.look(1).unchecked == ["Election safety"]
+        run.look(1).unchecked
     };
     let scene = election(Bug::None).until_a_crash();
 
-    assert!(!is_unchecked(&scene, &[]));
-    assert!(is_unchecked(&scene, &["crash 1", "restart 1"]));
-    assert!(!is_unchecked(&election(Bug::None), &["crash 1"]));
+    assert!(unchecked(&scene, &[]).is_empty());
+    assert_eq!(
+        unchecked(&scene, &["crash 1", "restart 1"]),
+        ["Election safety"]
+    );
+    assert!(unchecked(&election(Bug::None), &["crash 1"]).is_empty());
 }
 
 #[test]
