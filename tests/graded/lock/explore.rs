@@ -42,7 +42,6 @@ fn scenes() -> Vec<Scene<Cast>> {
     );
     let queue = (
         ServiceMutex::default(),
-        OneHolder,
         Ownership::default(),
         ConservativeClient::default(),
         NoHerd::default(),

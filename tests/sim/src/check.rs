@@ -139,12 +139,11 @@ pub trait Checker<N: Node>: Clone + Eq + Hash + 'static {
         None
     }
 
-    /// Returns whether the checker still checks `invariant`, or `None` if it has nothing to say
-    /// about it. A checker that gives up after a crash must implement this, or `cargo lab explore`
-    /// keeps showing a green tick.
+    /// A checker that gives up on an invariant after a crash must say so here, or `cargo lab
+    /// explore` keeps showing a green tick.
     #[doc(hidden)]
-    fn still_checks(&self, _invariant: &str) -> Option<bool> {
-        None
+    fn has_stopped_checking(&self, _invariant: &str) -> bool {
+        false
     }
 }
 
@@ -410,10 +409,9 @@ macro_rules! impl_checker_for_tuple {
                 reasons.first().copied()
             }
             #[allow(non_snake_case, unused_variables)]
-            fn still_checks(&self, invariant: &str) -> Option<bool> {
+            fn has_stopped_checking(&self, invariant: &str) -> bool {
                 let ($($name,)*) = self;
-                // It's enough if one member still checks it, and `Some(true)` is the maximum.
-                None$(.max($name.still_checks(invariant)))*
+                false $(|| $name.has_stopped_checking(invariant))*
             }
         }
     };

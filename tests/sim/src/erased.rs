@@ -35,7 +35,7 @@ trait DynChecker<N: Node>: Any {
     fn so_far(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;
     fn watches_messages(&self) -> bool;
     fn blind_spot(&self, scenario: &Scenario<N>, has_calls: bool) -> Option<&'static str>;
-    fn still_checks(&self, invariant: &str) -> Option<bool>;
+    fn has_stopped_checking(&self, invariant: &str) -> bool;
     fn clone_box(&self) -> Box<dyn DynChecker<N>>;
     fn dyn_eq(&self, other: &dyn Any) -> bool;
     fn dyn_hash(&self, hasher: &mut dyn Hasher);
@@ -63,8 +63,8 @@ impl<N: Node, C: Checker<N>> DynChecker<N> for C {
         Checker::blind_spot(self, scenario, has_calls)
     }
 
-    fn still_checks(&self, invariant: &str) -> Option<bool> {
-        Checker::still_checks(self, invariant)
+    fn has_stopped_checking(&self, invariant: &str) -> bool {
+        Checker::has_stopped_checking(self, invariant)
     }
 
     fn clone_box(&self) -> Box<dyn DynChecker<N>> {
@@ -126,7 +126,7 @@ impl<N: Node> Checker<N> for Erased<N> {
         self.0.blind_spot(scenario, has_calls)
     }
 
-    fn still_checks(&self, invariant: &str) -> Option<bool> {
-        self.0.still_checks(invariant)
+    fn has_stopped_checking(&self, invariant: &str) -> bool {
+        self.0.has_stopped_checking(invariant)
     }
 }

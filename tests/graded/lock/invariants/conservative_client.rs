@@ -21,8 +21,8 @@ pub struct ConservativeClient {
 const ROUNDING: Duration = Duration::from_micros(3);
 
 impl Checker<Cast> for ConservativeClient {
-    fn still_checks(&self, invariant: &str) -> Option<bool> {
-        (invariant == NAME).then_some(!self.crashed)
+    fn has_stopped_checking(&self, invariant: &str) -> bool {
+        self.crashed && invariant == NAME
     }
 
     fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {

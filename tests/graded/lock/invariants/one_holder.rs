@@ -13,10 +13,6 @@ const NAME: &str = "D-I1 ServiceMutex";
 pub struct OneHolder;
 
 impl Checker<Cast> for OneHolder {
-    fn still_checks(&self, invariant: &str) -> Option<bool> {
-        (invariant == NAME).then_some(true)
-    }
-
     fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
         let mut holders: Map<&Name, (Addr, &Owner)> = Map::new();
         for (addr, view) in step.views() {

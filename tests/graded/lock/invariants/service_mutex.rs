@@ -31,8 +31,8 @@ impl Checker<Cast> for ServiceMutex {
         true
     }
 
-    fn still_checks(&self, invariant: &str) -> Option<bool> {
-        (invariant == NAME).then_some(!self.crashed)
+    fn has_stopped_checking(&self, invariant: &str) -> bool {
+        self.crashed && invariant == NAME
     }
 
     fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {

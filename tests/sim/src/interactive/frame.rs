@@ -121,7 +121,7 @@ impl EndState {
             unchecked: scene
                 .watched
                 .iter()
-                .filter(|name| snapshot.checker.still_checks(name) == Some(false))
+                .filter(|name| snapshot.checker.has_stopped_checking(name))
                 .map(|name| (*name).to_owned())
                 .collect(),
         }

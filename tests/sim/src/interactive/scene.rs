@@ -115,8 +115,9 @@ impl<N: Node, C: Checker<N>> Checker<N> for UntilACrash<C> {
         self.0.as_ref().is_some_and(Checker::watches_messages)
     }
 
-    fn still_checks(&self, invariant: &str) -> Option<bool> {
-        let inner = self.0.as_ref();
-        inner.map_or(Some(false), |inner| inner.still_checks(invariant))
+    fn has_stopped_checking(&self, invariant: &str) -> bool {
+        self.0
+            .as_ref()
+            .is_none_or(|inner| inner.has_stopped_checking(invariant))
     }
 }
