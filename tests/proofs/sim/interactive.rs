@@ -302,10 +302,12 @@ fn a_recorded_run_is_taken_up_until_it_breaks_the_same() {
     let mixed: [Box<dyn AnyScene>; 2] = [Box::new(lending(false)), Box::new(election(Bug::NoSync))];
     assert_eq!(retrace(&mixed, &trace), Some((1, path.clone(), Vec::new())));
     assert_eq!(mixed[1].look(path.clone(), 1).hash, frame.hash);
-    // A scene that can't see this violation says so.
-    let blind = Scene::new("blind", voters(Bug::NoSync), ());
-    let (_, _, left_out) = retrace(&[blind], &trace).expect("the nodes are the scene's");
-    assert!(left_out[0].contains("Election safety"), "{left_out:?}");
+    // A scene that misses this violation says so, whether it lists the invariant or not.
+    let blind = || Scene::new("blind", voters(Bug::NoSync), ());
+    for scene in [blind(), blind().watching(["Election safety"])] {
+        let (_, _, left_out) = retrace(&[scene], &trace).expect("the nodes are the scene's");
+        assert!(left_out[0].contains("Election safety"), "{left_out:?}");
+    }
     // The second leader needs a crash, so a scene that stops checking there doesn't see it.
     let lenient = election(Bug::NoSync).until_a_crash();
     let frame = InteractiveRun::on(&lenient, path.clone()).look(1);

@@ -55,16 +55,14 @@ pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, 
         }
     }
 
-    // Otherwise the run would end in nothing but green ticks, as if the bug were fixed. Every
-    // scene notices a panic, without listing it.
+    // Otherwise the run would end in nothing but green ticks, as if the bug were fixed. Even a scene
+    // that lists the invariant may only check part of it, or miss a fault that the failure needs.
     if let Some(violation) = &trace.violation
-        && !scene.watched.contains(&violation.invariant.as_str())
-        && !violation.invariant.ends_with("no panic")
-        && !follower.is_broken()
+        && follower.broken_invariant().as_ref() != Some(&violation.invariant)
     {
         let failure = format!(
-            "possibly the failure itself: this scene doesn't list the invariant “{}”, so a path \
-             that passes here may not mean that you've fixed it",
+            "the failure itself. The original run broke “{}”, but these steps don't. Only the \
+             test can tell you whether your code has that bug.",
             violation.invariant.trim_start_matches("the kit: ")
         );
         follower.left_out.insert(0, failure);
@@ -135,11 +133,12 @@ impl<'t, N: Node> Follower<'_, 't, N> {
 
         let parsed = steps.iter().filter_map(|step| step.parse().ok());
         self.run.path.extend(parsed);
-        steps.is_empty() || !self.is_broken()
+        steps.is_empty() || self.broken_invariant().is_none()
     }
 
-    fn is_broken(&self) -> bool {
-        self.run.playback(0).played.failure.is_some()
+    fn broken_invariant(&self) -> Option<String> {
+        let failure = self.run.playback(0).played.failure?;
+        Some(failure.violation.invariant)
     }
 
     fn push(&mut self, act: Act) {
