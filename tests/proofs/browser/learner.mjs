@@ -1,4 +1,4 @@
-// Acts as the learner in the workbook that `explore.sh` has prepared: edits the lock lab, runs `cargo lab`, and uses the replay page.
+// Acts as the learner in the workbook that `explore.sh` has prepared: edits a lab, runs `cargo lab`, and uses the replay page.
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -7,7 +7,7 @@ import { must } from './harness.mjs';
 export const option = (name) => process.argv[process.argv.indexOf(name) + 1];
 const copy = option('--copy');
 
-// An edit is a file in the lock lab, a text in it, and its replacement.
+// An edit is a file in a lab, a text in it, and its replacement.
 export const FREES_ANY_LEASE = ['table.rs', 'let ours = self.get(now, name).is_some_and(|lease| lease.is_of(proof));', 'let ours = self.get(now, name).is_some();'];
 export const COUNTS_FROM_THE_REPLY = ['session.rs', 'deadline(sent, lock.ttl,', 'deadline(cx.now(), lock.ttl,'];
 export const ASKS_FOR_MORE = ['client.rs', 'ttl: Some(ttl),', 'ttl: Some(ttl + Duration::from_millis(1)),'];
@@ -15,18 +15,20 @@ export const ASKS_FOR_MORE = ['client.rs', 'ttl: Some(ttl),', 'ttl: Some(ttl + D
 export const LATE_UNLOCK = 'a_late_unlock_leaves_another_clients_lock_alone';
 export const SLOW_REPLY = 'a_slow_reply_leaves_less_time_to_act';
 
-// Makes the learner's code our solution with these edits. Each file that changes is one save.
-export function saveLock(...edits) {
-  for (const name of ['client.rs', 'session.rs', 'table.rs']) {
-    let text = fs.readFileSync(path.join(copy, 'solutions/lock/src', name), 'utf8');
+// Makes these files of `lab` our solution with these edits. Each file that changes is one save.
+export function saveFiles(lab, names, edits) {
+  for (const name of names) {
+    let text = fs.readFileSync(path.join(copy, 'solutions', lab, 'src', name), 'utf8');
     for (const [, before, after] of edits.filter(([file]) => file === name)) {
       must(text.includes(before), `${name} has no “${before}”`);
       text = text.replace(before, after);
     }
-    const file = path.join(copy, 'labs/lock/src', name);
+    const file = path.join(copy, 'labs', lab, 'src', name);
     if (fs.readFileSync(file, 'utf8') !== text) fs.writeFileSync(file, text);
   }
 }
+
+export const saveLock = (...edits) => saveFiles('lock', ['client.rs', 'session.rs', 'table.rs'], edits);
 
 export function replayLock(test, code) {
   const ran = spawnSync(process.env.LAB_RUNNER, ['replay', 'lock', test], { cwd: copy, encoding: 'utf8' });
