@@ -49,12 +49,32 @@ await checkReplay('a pass is not reported under a later failure', LATE_UNLOCK, [
   await shows('status', 'the test fails.');
 });
 
-await checkReplay('a failure without a run is not called current, or said not to exist', LATE_UNLOCK, [FREES_ANY_LEASE], async ({ press, shows, lacks }) => {
-  saveLock(['table.rs', 'lease.until = Some(now + ttl);', 'lease.until = Some(now + ttl + ttl);']);
+// Only unit tests notice this, and they don't record a run.
+const RENEWS_FOR_TOO_LONG = ['table.rs', 'lease.until = Some(now + ttl);', 'lease.until = Some(now + ttl + ttl);'];
+
+await checkReplay("a reload keeps the stage's result next to a run that passes", LATE_UNLOCK, [FREES_ANY_LEASE], async ({ page, shows, lacks }) => {
+  saveLock(RENEWS_FOR_TOO_LONG);
+  await shows('status', "This run passes now, but stage 1 doesn't");
+  await page.reload();
+  await shows('status', "This run passes now, but stage 1 doesn't");
+  await shows('status', 'Show the latest failure');
+
+  replayLock(SLOW_REPLY, 0);
+  await page.reload();
+  await shows('title', SLOW_REPLY);
+  await lacks('status', /./);
+});
+
+await checkReplay('a failure without a run leaves the page its run, which follows the next save', LATE_UNLOCK, [FREES_ANY_LEASE], async ({ press, shows, lacks }) => {
+  saveLock(RENEWS_FOR_TOO_LONG);
   await shows('status', "This run passes now, but stage 1 doesn't");
   await press('Show the latest failure');
-  await shows('status', /reported at the time:[^]*FAILED/);
-  await lacks('status', /No failure/);
+  await shows('status', /still the earlier one[^]*FAILED/);
+  await shows('title', LATE_UNLOCK);
+
+  saveLock();
+  await shows('status', 'This run passes now, and so does stage 1');
+  await lacks('status', /FAILED/);
 });
 
 await checkReplay('an edit that only changes a field is a difference, and a comment is not', SLOW_REPLY, [COUNTS_FROM_THE_REPLY], async ({ shows }) => {

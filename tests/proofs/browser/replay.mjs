@@ -10,7 +10,8 @@ import { option } from './learner.mjs';
 const url = option('--url'), copy = option('--copy');
 const TEST = 'trip_desk_works_with_a_lossy_network', MARKUP = '<img src=x onerror=alert(1)>';
 const lab = (...words) => spawnSync(process.env.LAB_RUNNER, words, { cwd: copy, encoding: 'utf8' });
-const save = (text) => fs.writeFileSync(path.join(copy, 'labs/challenges/src/trip_desk.rs'), text);
+const file = path.join(copy, 'labs/challenges/src/trip_desk.rs');
+const save = (text) => fs.writeFileSync(file, text);
 const right = fs.readFileSync(path.join(copy, 'tests/proofs/labs/challenges/foreign/trip_desk.rs'), 'utf8');
 const onUnknown = (code) => right.replace('Status::Unknown => cx.send(from, Msg::Hold(order)),', code);
 const says = (ran, code, ...texts) => must(ran.status === code && texts.every((it) => ran.stdout.includes(it)), `${ran.status}: ${ran.stdout.slice(-900)}${ran.stderr}`);
@@ -82,6 +83,15 @@ await check('without its fault the run passes, and the page marks where the two 
   must(await page.getByLabel('Name of the test').isHidden(), 'a run that passes can be kept');
   await press('Back to the failure');
   await shows('broken', 'AllOrNothing');
+});
+await check('a save switches the fault back on, without claiming that the new run gets that far', async () => {
+  const wrong = fs.readFileSync(file, 'utf8');
+  await press('Switch off fault 1');
+  await shows('title', "without the original run's fault 1");
+  save(`${wrong}// A comment.\n`);
+  await shows('status', 'With your new code and no fault switched off, the test fails.');
+  await shows('broken', 'AllOrNothing');
+  await page.locator('lab-replay:not([aria-busy])').waitFor();
 });
 await check('a reader takes over, loses a message, and takes that back', async () => {
   await rows.filter({ hasText: 'asks desk' }).last().click();

@@ -193,6 +193,29 @@ fn p_opens_the_failure_in_the_book() {
 }
 
 #[test]
+fn a_failure_without_a_run_only_clears_a_page_that_is_about_to_open() {
+    const SHOWN: &str = ".lab/traces/last.json";
+    let copy = with_chapters("guidance_no_run");
+    save_a_bug(&copy);
+    let wrong_start = "let mut best = Some(i64::MIN);";
+    copy.edit(SOURCE, "let mut best = None;", wrong_start);
+    copy.lab("test toy 1").ends_with(1);
+
+    // The first command shows the recorded failure, and the second one runs the test again.
+    for replay in ["replay", "replay toy nothing_has_no_largest --seeds 2"] {
+        copy.lab("replay toy the_order_does_not_matter")
+            .ends_with(1);
+        copy.lab("test toy 2").ends_with(1);
+        copy.lab(replay).has("no trace");
+        assert!(copy.read(SHOWN).contains("T-I2 Order"));
+
+        let mut seat = Seat::of(copy.command(&format!("{replay} --open --no-open")));
+        seat.wait_for("/replay.html");
+        assert!(!copy.root.join(SHOWN).exists());
+    }
+}
+
+#[test]
 fn independent_stages_do_not_send_the_learner_back() {
     let copy = Copy::of_the_workbook("guidance_independent");
     copy.lab("test toy 2")

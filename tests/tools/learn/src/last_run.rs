@@ -39,20 +39,14 @@ pub fn failure_in(failures: &Path, test: &str) -> Result<Option<Trace>, Error> {
     Ok(file.map(|file| file.trace))
 }
 
-fn read_failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<TraceFile>, Error> {
-    let path = failures_dir(workbook, lab)?.join(format!("{test}.json"));
-    read_from_test(workbook, &path)
-}
-
-/// Publishes the trace of `test`'s last failure, and returns it.
-pub fn publish_failure(
+/// Reads the trace of `test`'s last failure, and prepares it for display.
+pub fn read_failure(
     workbook: &Workbook,
     lab: &str,
     test: &str,
 ) -> Result<Option<TraceFile>, Error> {
-    let trace = read_failure(workbook, lab, test)?;
-    publish(workbook, trace.as_ref(), None)?;
-    Ok(trace)
+    let path = failures_dir(workbook, lab)?.join(format!("{test}.json"));
+    read_from_test(workbook, &path)
 }
 
 /// Hands the traces to the replay page. `None` deletes the corresponding file.

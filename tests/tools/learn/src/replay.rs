@@ -199,8 +199,11 @@ fn show_recorded(
         return Ok(None);
     }
 
-    let trace = last_run::publish_failure(workbook, &last.lab, &last.test)?;
+    let trace = last_run::read_failure(workbook, &last.lab, &last.test)?;
     let has_trace = trace.is_some();
+    if replaces_shown_run(args, &result, has_trace) {
+        last_run::publish(workbook, trace.as_ref(), None)?;
+    }
     if !args.is_quiet {
         if let Some(trace) = trace {
             last_run::print(trace, None, &args.steps)?;
@@ -223,6 +226,13 @@ fn show_recorded(
         ));
     }
     Ok(Some(result))
+}
+
+/// Returns whether `result` takes the place of the run on the replay page. A page that's already
+/// open keeps its run unless there's a new one, so that it can still follow the learner's saves. A
+/// page that we're about to open mustn't show the run of some other test, though.
+fn replaces_shown_run(args: &args::Replay, result: &TestResult, has_trace: bool) -> bool {
+    has_trace || (args.open && result.verdict != Verdict::NotBuilt)
 }
 
 const NO_TRACE: &str =

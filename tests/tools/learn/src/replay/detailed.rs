@@ -4,7 +4,7 @@
 //! it was, and then run it again with the change, keeping the original as a baseline to compare
 //! with.
 
-use super::NO_TRACE;
+use super::{NO_TRACE, replaces_shown_run};
 use crate::diagnosis::stored::{Stored, carry_marks};
 use crate::{args, last_run, own_tests};
 use lab_base::error::Error;
@@ -119,8 +119,7 @@ pub(super) fn rerun(
     if let Some(TraceFile { trace, .. }) = &mut trace {
         record_changes(args, trace, &mut result)?;
     }
-    // If the code doesn't compile, leave the previous run on the page.
-    if trace.is_some() {
+    if replaces_shown_run(args, &result, trace.is_some()) {
         last_run::publish(workbook, trace.as_ref(), baseline.as_ref())?;
     }
     match (&args.save, trace) {

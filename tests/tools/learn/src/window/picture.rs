@@ -74,6 +74,7 @@ impl<'w> Window<'w> {
         let args = args::Replay {
             lab: test.is_some().then(|| self.lab.name.clone()),
             test,
+            open: self.awaits_diagram,
             is_quiet,
             ..args::Replay::default()
         };

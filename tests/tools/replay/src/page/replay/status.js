@@ -8,6 +8,7 @@ import { html } from '/assets/live/html.js';
 
 const NO_RUN = "There's no run to show. After a test fails in a simulated run, press p in `cargo lab`.";
 const AGAIN_BUTTON = html`<button type="button" data-do="again">Run it again</button>`;
+const NEWEST_BUTTON = html` <button type="button" data-do="newest">Show the latest failure</button>`;
 const OUTDATED = html`This run is from before your last edit. ${AGAIN_BUTTON}`;
 
 /** @type {(a?: Version | null, b?: Version | null) => boolean} */
@@ -27,7 +28,7 @@ export const status = ({ story, problem, activity, report }) => {
   const parts = [
     story === null && NO_RUN,
     story?.version.edits && OUTDATED,
-    report && isSameVersion(report.version, story?.version) && report.text,
+    report && isSameVersion(report.version, story?.version) && [report.text, report.offersNewest && NEWEST_BUTTON],
   ];
   return html`${parts.filter(Boolean).map((part) => html`<p>${part}</p>`)}`;
 };

@@ -1,5 +1,4 @@
 // Asks the server to run tests, one task at a time, and says what came of them. `status.js` shows those messages.
-import { html } from '/assets/live/html.js';
 
 /** @typedef {import('./types.js').Change} Change */
 /** @typedef {import('./types.js').Message} Message */
@@ -14,8 +13,7 @@ import { html } from '/assets/live/html.js';
  * @property {() => void} drawStatus
  */
 
-const NO_TRACE = "The failure that you asked for had no simulated run. Here's what its test reported at the time:";
-const NEWEST_BUTTON = html`<button type="button" data-do="newest">Show the latest failure</button>`;
+const NO_NEWER_RUN = "There's no run to show for the latest failure, so this is still the earlier one.";
 
 /**
  * Returns the change that produced `story`, without any choices that its run didn't get to.
@@ -46,8 +44,7 @@ const takeoverReport = (before, after) => {
 
 /** @type {(before: Story, result: TaskResult) => string} */
 const failureReport = (before, result) => {
-  const without = before.head.replay?.without;
-  const faults = without ? ` and with fault ${without} switched on again` : '';
+  const faults = before.head.replay?.without ? ' and no fault switched off' : '';
   const suffix = result.is_same ? ', and no step differs' : '';
   return `With your new code${faults}, the test ${before.verdict ? 'still fails' : 'fails'}${suffix}.`;
 };
@@ -55,8 +52,11 @@ const failureReport = (before, result) => {
 export class Tasks {
   /** @type {Message | undefined} */
   activity;
-  /** @type {Message | undefined} */
-  report;
+  /**
+   * What came of the last task. It survives a reload, or “This run passes” would lose its “but the stage doesn't”.
+   * @type {Message | undefined}
+   */
+  report = history.state?.report;
   /** How many tasks are running or waiting. */
   pending = 0;
   /** Lets a save notice that a newer one has superseded it. */
@@ -106,11 +106,7 @@ export class Tasks {
   showNewest() {
     return this.enqueue(async (story) => {
       const result = await this.run(story, 'Running …', { for: 'newest' });
-      if (result.has_run) return;
-
-      // Without a run, we can't tell when the code changes, so the message has to stay true after a fix.
-      const preface = result.version ? '' : `${NO_TRACE}\n`;
-      this.report = { version: result.version, text: preface + result.said };
+      if (!result.has_run) this.report = { version: result.version, text: `${NO_NEWER_RUN}\n${result.said}` };
     });
   }
 
@@ -126,6 +122,7 @@ export class Tasks {
       } finally {
         this.pending -= 1;
         this.activity = undefined;
+        history.replaceState({ report: this.report }, '');
         this.page.drawStatus();
       }
     });
@@ -206,7 +203,7 @@ export class Tasks {
     if (result.code === 0) {
       this.report = { version, text: `This run passes now, and so does ${scope}.` };
     } else if (result.code === 1) {
-      this.report = { version, text: html`This run passes now, but ${scope} doesn't. ${NEWEST_BUTTON}` };
+      this.report = { version, text: `This run passes now, but ${scope} doesn't.`, offersNewest: true };
     } else {
       this.report = { version, text: `This run passes now, but ${scope} couldn't be tested.\n${result.said}` };
     }

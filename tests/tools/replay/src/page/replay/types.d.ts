@@ -57,7 +57,9 @@ export interface Version {
 /** Text for the status bar, which is only true of one version. */
 export interface Message {
   version: Version | null;
-  text: unknown;
+  text: string;
+  /** Adds the button “Show the latest failure”. */
+  offersNewest?: boolean;
 }
 
 export interface Change {
