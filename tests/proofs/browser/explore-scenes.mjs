@@ -137,9 +137,23 @@ await check("lock: two holders after the queue's server crashed are not blamed o
 
 await check("a failure that the steps don't repeat comes with a warning", async () => {
   const page = await open(new URL('explore-hash-ring.html#from=hash-ring/b13-bug', option('--url')).href);
-  await page.locator('lab-explore[data-steps]').waitFor();
-  const notes = await page.locator('.le-notes').textContent();
-  must(notes.includes('The original run broke “B-I7 WatchConvergence”'), notes);
+  const press = (name) => page.getByRole('button', { name }).click();
+  const notes = async () => {
+    await page.locator('lab-explore[data-steps]:not([aria-busy])').waitFor();
+    return page.locator('.le-notes').textContent();
+  };
+  const warning = 'The original run broke “B-I7 WatchConvergence”';
+  must((await notes()).includes(warning), 'there is no warning');
+
+  await press('Copy the link');
+  await press('Run again');
+  must((await notes()).includes(warning), 'running again drops the warning');
+  await page.reload();
+  must((await notes()).includes(warning), 'a reload drops the warning');
+  await press('To the start');
+  must(!(await notes()).includes(warning), 'the warning is shown for other steps');
+  await page.goBack();
+  await page.getByText(warning).waitFor();
   await done(page);
 });
 

@@ -139,8 +139,8 @@ pub trait Checker<N: Node>: Clone + Eq + Hash + 'static {
         None
     }
 
-    /// A checker that gives up on an invariant after a crash must say so here, or `cargo lab
-    /// explore` keeps showing a green tick.
+    /// Returns true if the checker, or any member of a tuple, has given up on `invariant` after a
+    /// crash. Without this, `cargo lab explore` would keep showing a green tick.
     #[doc(hidden)]
     fn has_stopped_checking(&self, _invariant: &str) -> bool {
         false

@@ -61,8 +61,8 @@ pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, 
         && follower.broken_invariant().as_ref() != Some(&violation.invariant)
     {
         let failure = format!(
-            "the failure itself. The original run broke “{}”, but these steps don't. Only the \
-             test can tell you whether your code has that bug.",
+            "the failure itself. The original run broke “{}”, but this page didn't see that when \
+             it copied the steps. Only the test can tell you whether your code has that bug.",
             violation.invariant.trim_start_matches("the kit: ")
         );
         follower.left_out.insert(0, failure);

@@ -171,6 +171,10 @@ class LabExplore extends HTMLElement {
     if (path) this.position = { scene, path };
     if (historyMethod && path && location.hash !== this.urlHash()) history[historyMethod](null, '', this.urlHash());
 
+    // Only the reply to `from` says what the path leaves out, but that's still true when the same path runs again.
+    if (frame && query.from) history.replaceState({ leftOut: reply.left_out }, '');
+    if (frame) reply.left_out = history.state?.leftOut;
+
     if (query.save && !frame) reply.saved = { error: "the steps couldn't be run." };
 
     const hadFocus = this.contains(document.activeElement);
@@ -270,7 +274,7 @@ class LabExplore extends HTMLElement {
   }
 
   async copyLink() {
-    history.replaceState(null, '', this.urlHash());
+    history.replaceState(history.state, '', this.urlHash());
     const copied = await navigator.clipboard?.writeText(location.href).then(
       () => true,
       () => false,
