@@ -30,10 +30,13 @@ export function saveFiles(lab, names, edits) {
 
 export const saveLock = (...edits) => saveFiles('lock', ['client.rs', 'session.rs', 'table.rs'], edits);
 
-export function replayLock(test, code) {
-  const ran = spawnSync(process.env.LAB_RUNNER, ['replay', 'lock', test], { cwd: copy, encoding: 'utf8' });
+function runLab(words, code) {
+  const ran = spawnSync(process.env.LAB_RUNNER, words, { cwd: copy, encoding: 'utf8' });
   must(ran.status === code, `${ran.status}: ${ran.stdout.slice(-900)}${ran.stderr.slice(-900)}`);
 }
+
+export const replayLock = (test, code) => runLab(['replay', 'lock', test], code);
+export const testLock = (stage, code) => runLab(['test', 'lock', stage], code);
 
 // Returns the helpers for a replay page, once it shows a run.
 export async function replayPage(page) {

@@ -2,7 +2,7 @@
 //
 //   node replay-edits.mjs --url ADDRESS --copy WORKBOOK
 import { check, done, finish, must, open } from './harness.mjs';
-import { COUNTS_FROM_THE_REPLY, FREES_ANY_LEASE, LATE_UNLOCK, SLOW_REPLY, option, replayLock, replayPage, saveLock } from './learner.mjs';
+import { COUNTS_FROM_THE_REPLY, FREES_ANY_LEASE, LATE_UNLOCK, SLOW_REPLY, option, replayLock, replayPage, saveLock, testLock } from './learner.mjs';
 
 const beforeTheModule = (text) => ['session.rs', 'mod given;', `${text}\nmod given;`];
 
@@ -75,6 +75,14 @@ await checkReplay('a failure without a run leaves the page its run, which follow
   saveLock();
   await shows('status', 'This run passes now, and so does stage 1');
   await lacks('status', /FAILED/);
+});
+
+await checkReplay('a stage with an unfinished task does not turn green through its latest failure', LATE_UNLOCK, [FREES_ANY_LEASE], async ({ press, shows }) => {
+  testLock('1', 1);
+  saveLock(['table.rs', 'lease.until = Some(now + ttl);', 'todo!();']);
+  await shows('status', "This run passes now, but stage 1 doesn't");
+  await press('Show the latest failure');
+  await shows('status', 'what else is left to do');
 });
 
 await checkReplay('an edit that only changes a field is a difference, and a comment is not', SLOW_REPLY, [COUNTS_FROM_THE_REPLY], async ({ shows }) => {

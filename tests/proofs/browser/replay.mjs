@@ -84,7 +84,7 @@ await check('without its fault the run passes, and the page marks where the two 
   await press('Back to the failure');
   await shows('broken', 'AllOrNothing');
 });
-await check('a save switches the fault back on, without claiming that the new run gets that far', async () => {
+await check('after a save, the page says that the fault is no longer switched off', async () => {
   const wrong = fs.readFileSync(file, 'utf8');
   await press('Switch off fault 1');
   await shows('title', "without the original run's fault 1");

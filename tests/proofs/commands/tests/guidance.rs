@@ -197,15 +197,19 @@ fn a_failure_without_a_run_only_clears_a_page_that_is_about_to_open() {
     const SHOWN: &str = ".lab/traces/last.json";
     let copy = with_chapters("guidance_no_run");
     save_a_bug(&copy);
-    let wrong_start = "let mut best = Some(i64::MIN);";
-    copy.edit(SOURCE, "let mut best = None;", wrong_start);
     copy.lab("test toy 1").ends_with(1);
 
+    // A test that aborts doesn't get to write its trace.
+    copy.edit(
+        SOURCE,
+        "let mut best = None;",
+        "let mut best = None; std::process::abort();",
+    );
+    copy.lab("test toy 2").ends_with(1);
     // The first command shows the recorded failure, and the second one runs the test again.
     for replay in ["replay", "replay toy nothing_has_no_largest --seeds 2"] {
         copy.lab("replay toy the_order_does_not_matter")
-            .ends_with(1);
-        copy.lab("test toy 2").ends_with(1);
+            .has("BROKEN");
         copy.lab(replay).has("no trace");
         assert!(copy.read(SHOWN).contains("T-I2 Order"));
 
@@ -213,6 +217,10 @@ fn a_failure_without_a_run_only_clears_a_page_that_is_about_to_open() {
         seat.wait_for("/replay.html");
         assert!(!copy.root.join(SHOWN).exists());
     }
+
+    copy.write(SOURCE, "fn broken( {");
+    let not_built = copy.lab("replay toy the_order_does_not_matter --open --no-open");
+    assert!(!not_built.out.contains("/replay.html"), "{not_built:?}");
 }
 
 #[test]

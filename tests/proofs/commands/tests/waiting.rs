@@ -1,6 +1,7 @@
 //! What needs no build answers while another command compiles, and what needs one says who it waits for.
 
 use crate::support::{Copy, Said};
+use serde_json::Value;
 use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -42,6 +43,13 @@ fn at_once(copy: &Copy, line: &str) -> Said {
 const WRONG: &str = "add(total, *number)) + u64::from(numbers.first() == Some(&12))";
 const RIGHT: &str = "add(total, *number))";
 
+/// Compares the learner's code with the copy in the replay page's trace, as the page does.
+fn is_shown_run_current(copy: &Copy) -> bool {
+    const LIB: &str = "labs/toy/src/lib.rs";
+    let trace: Value = serde_json::from_str(&copy.read(".lab/traces/last.json")).unwrap();
+    trace["sources"][LIB].as_str().expect("a recorded source") == copy.read(LIB)
+}
+
 #[test]
 fn what_needs_no_build_does_not_wait_for_one() {
     let copy = Copy::solved("waiting");
@@ -61,12 +69,14 @@ fn what_needs_no_build_does_not_wait_for_one() {
         .has("sends Add 2 to server")
         .has("BROKEN at 2.000 ms: Order");
     assert!(!replay.out.contains("has changed since"), "{}", replay.out);
+    assert!(is_shown_run_current(&copy));
     copy.edit("labs/toy/src/lib.rs", WRONG, RIGHT);
     at_once(&copy, "replay")
         .ends_with(1)
         .has("sends Add 2 to server")
         .has("your code has changed since then. `cargo lab test toy 1` (process ")
         .has("is compiling");
+    assert!(!is_shown_run_current(&copy));
     // What needs a build says who has the folder, and goes on when it is free.
     let waiting = ["test toy 1", "replay toy the_order_does_not_matter"].map(|line| {
         let mut command = copy.command(line);

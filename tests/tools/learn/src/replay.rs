@@ -14,6 +14,7 @@ use crate::test_run::{self, Selection};
 use detailed::rerun;
 use lab_base::build_folder;
 use lab_base::error::Error;
+use lab_base::sources;
 use lab_base::style;
 use lab_core::names;
 use lab_core::report::readable::print_wrapped;
@@ -35,7 +36,8 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<bool, Error> {
     } else {
         replay_graded_test(workbook, args, None, &AtomicBool::new(false))?
     };
-    if args.open {
+    // If the code doesn't compile, the page still has an earlier run, maybe from another test.
+    if args.open && result.verdict != Verdict::NotBuilt {
         book::open_replay(workbook, args.book)?;
     }
     Ok(result.verdict == Verdict::Passed)
@@ -199,7 +201,16 @@ fn show_recorded(
         return Ok(None);
     }
 
-    let trace = last_run::read_failure(workbook, &last.lab, &last.test)?;
+    let mut trace = last_run::read_failure(workbook, &last.lab, &last.test)?;
+    // The page compares these sources with the learner's files, to tell if the run is outdated.
+    if let Some(file) = &mut trace {
+        file.sources = sources::read(&workbook.root, &workbook.lab_folder(&last.lab).join("src"));
+        if !is_same_code {
+            for source in file.sources.values_mut() {
+                *source = NO_SOURCE.into();
+            }
+        }
+    }
     let has_trace = trace.is_some();
     if replaces_shown_run(args, &result, has_trace) {
         last_run::publish(workbook, trace.as_ref(), None)?;
@@ -235,6 +246,7 @@ fn replaces_shown_run(args: &args::Replay, result: &TestResult, has_trace: bool)
     has_trace || (args.open && result.verdict != Verdict::NotBuilt)
 }
 
+const NO_SOURCE: &str = "// The code of this run wasn't recorded.\n";
 const NO_TRACE: &str =
     "  (no trace: this test didn't record a simulated run. To see more, add a `println!`)\n";
 

@@ -13,7 +13,8 @@
  * @property {() => void} drawStatus
  */
 
-const NO_NEWER_RUN = "There's no run to show for the latest failure, so this is still the earlier one.";
+const NO_NEWER_RUN = 'The failure that you asked for had no run to show, so this is still the earlier one.';
+const NO_FAILURE = 'The failure that you asked for passes now. Run `cargo lab test` to see what else is left to do.';
 
 /**
  * Returns the change that produced `story`, without any choices that its run didn't get to.
@@ -52,11 +53,8 @@ const failureReport = (before, result) => {
 export class Tasks {
   /** @type {Message | undefined} */
   activity;
-  /**
-   * What came of the last task. It survives a reload, or “This run passes” would lose its “but the stage doesn't”.
-   * @type {Message | undefined}
-   */
-  report = history.state?.report;
+  /** @type {Message | undefined} */
+  report = history.state?.warning;
   /** How many tasks are running or waiting. */
   pending = 0;
   /** Lets a save notice that a newer one has superseded it. */
@@ -106,8 +104,20 @@ export class Tasks {
   showNewest() {
     return this.enqueue(async (story) => {
       const result = await this.run(story, 'Running …', { for: 'newest' });
-      if (!result.has_run) this.report = { version: result.version, text: `${NO_NEWER_RUN}\n${result.said}` };
+      const { version } = result;
+      // A stage can fail without recording a failure, for example if it only has unfinished tasks.
+      if (result.code === 0) this.warn({ version, text: NO_FAILURE });
+      else if (!result.has_run) this.report = { version, text: `${NO_NEWER_RUN}\n${result.said}` };
     });
+  }
+
+  /**
+   * Reports why a run that passes isn't a success yet. Unlike other reports, this one survives a reload.
+   * @param {Message} warning
+   */
+  warn(warning) {
+    this.report = warning;
+    history.replaceState({ warning }, '');
   }
 
   /**
@@ -122,7 +132,6 @@ export class Tasks {
       } finally {
         this.pending -= 1;
         this.activity = undefined;
-        history.replaceState({ report: this.report }, '');
         this.page.drawStatus();
       }
     });
@@ -203,9 +212,9 @@ export class Tasks {
     if (result.code === 0) {
       this.report = { version, text: `This run passes now, and so does ${scope}.` };
     } else if (result.code === 1) {
-      this.report = { version, text: `This run passes now, but ${scope} doesn't.`, offersNewest: true };
+      this.warn({ version, text: `This run passes now, but ${scope} doesn't.`, offersNewest: true });
     } else {
-      this.report = { version, text: `This run passes now, but ${scope} couldn't be tested.\n${result.said}` };
+      this.warn({ version, text: `This run passes now, but ${scope} couldn't be tested.\n${result.said}` });
     }
   }
 }
