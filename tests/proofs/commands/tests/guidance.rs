@@ -219,8 +219,9 @@ fn a_failure_without_a_run_only_clears_a_page_that_is_about_to_open() {
     }
 
     copy.write(SOURCE, "fn broken( {");
-    let not_built = copy.lab("replay toy the_order_does_not_matter --open --no-open");
-    assert!(!not_built.out.contains("/replay.html"), "{not_built:?}");
+    let replay = copy.command("replay toy the_order_does_not_matter --open --no-open");
+    let screen = Seat::of(replay).wait_for_the_end();
+    assert!(!screen.contains("/replay.html"), "{screen}");
 }
 
 #[test]

@@ -190,6 +190,8 @@ fn show_recorded(
         return Ok(None);
     };
 
+    // Read these before hashing the code, so that a save in between shows up as an edit.
+    let sources = sources::read(&workbook.root, &workbook.lab_folder(&last.lab).join("src"));
     let package = testing::package(workbook, workbook.lab(&last.lab)?, Side::Learner);
     let is_same_code = last.code.is_some() && last.code == package.code_hash();
     let builder = build_folder::builder(&package.build_dir);
@@ -204,7 +206,7 @@ fn show_recorded(
     let mut trace = last_run::read_failure(workbook, &last.lab, &last.test)?;
     // The page compares these sources with the learner's files, to tell if the run is outdated.
     if let Some(file) = &mut trace {
-        file.sources = sources::read(&workbook.root, &workbook.lab_folder(&last.lab).join("src"));
+        file.sources = sources;
         if !is_same_code {
             for source in file.sources.values_mut() {
                 *source = NO_SOURCE.into();

@@ -14,7 +14,9 @@
  */
 
 const NO_NEWER_RUN = 'The failure that you asked for had no run to show, so this is still the earlier one.';
-const NO_FAILURE = 'The failure that you asked for passes now. Run `cargo lab test` to see what else is left to do.';
+const NO_FAILURE =
+  "The last recorded failure passes now, but something else doesn't. " +
+  'Run `cargo lab test` (with `--mine` for your own tests) to see what else is left to do.';
 
 /**
  * Returns the change that produced `story`, without any choices that its run didn't get to.
@@ -106,7 +108,7 @@ export class Tasks {
       const result = await this.run(story, 'Running …', { for: 'newest' });
       const { version } = result;
       // A stage can fail without recording a failure, for example if it only has unfinished tasks.
-      if (result.code === 0) this.warn({ version, text: NO_FAILURE });
+      if (result.code === 0 && !version?.edits) this.warn({ version, text: NO_FAILURE });
       else if (!result.has_run) this.report = { version, text: `${NO_NEWER_RUN}\n${result.said}` };
     });
   }
