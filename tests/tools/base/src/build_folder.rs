@@ -26,6 +26,9 @@ const HOLDER_FILE: &str = "builder";
 /// The file with the path of the workbook that owns the directory.
 const OWNER_FILE: &str = "workbook";
 
+/// How far a file's time can be from the clock, on the coarsest file systems.
+const FILE_TIME_PRECISION: Duration = Duration::from_secs(2);
+
 /// Returns the build directory of the workbook at `root`.
 pub fn for_workbook(root: &Path) -> PathBuf {
     target_dir(root).join("lab").join(key(root))
@@ -147,20 +150,22 @@ pub fn lock(dir: &Path, cancel: &AtomicBool) -> Result<Option<BuildLock>, Error>
 }
 
 /// If the clock was set back since the last build, sets the times in `dir` that are now in the
-/// future to the present. Otherwise cargo would take every file that we write for an old one.
+/// future to a moment ago. Otherwise cargo would take every file that we write for an old one.
 fn reset_future_times(dir: &Path) {
     let now = SystemTime::now();
-    let is_in_future = |time: Option<SystemTime>| time > Some(now + Duration::from_secs(2));
+    let is_in_future = |time: Option<SystemTime>| time > Some(now + FILE_TIME_PRECISION);
     let last_build = stamp::file(&dir.join(HOLDER_FILE));
     if !last_build.iter().any(|(_, _, time)| is_in_future(*time)) {
         return;
     }
 
+    // A file that we write next can get a time from before `now`, and it still has to look newer.
+    let past = now - FILE_TIME_PRECISION;
     for (path, _, time) in stamp::all_below(dir) {
         if is_in_future(time) {
             // This fails for a program that's running, which cargo doesn't compare anything with.
             let file = File::options().append(true).open(&path);
-            let _ = file.and_then(|file| file.set_modified(now));
+            let _ = file.and_then(|file| file.set_modified(past));
         }
     }
 }
@@ -192,5 +197,26 @@ fn holder(dir: &Path) -> String {
         "another `cargo lab`".to_string()
     } else {
         name
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_written_right_after_a_reset_is_newer_than_the_last_build() {
+        let dir = std::env::temp_dir().join(format!("future-build-{}", std::process::id()));
+        fs::create_dir_all(&dir).unwrap();
+        let built = File::create(dir.join(HOLDER_FILE)).unwrap();
+        let future = SystemTime::now() + Duration::from_secs(7200);
+        built.set_modified(future).unwrap();
+
+        reset_future_times(&dir);
+
+        // The file system's clock may lag behind ours, or round down to the second.
+        let next_write = SystemTime::now() - Duration::from_secs(1);
+        assert!(built.metadata().unwrap().modified().unwrap() < next_write);
+        fs::remove_dir_all(dir).unwrap();
     }
 }
