@@ -55,8 +55,9 @@ pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, 
         }
     }
 
-    // Otherwise the run would end in nothing but green ticks, as if the bug were fixed. Even a scene
-    // that lists the invariant may only check part of it, or miss a fault that the failure needs.
+    // Otherwise the run would end in nothing but green ticks, as if the bug were fixed. Even a
+    // scene that lists the invariant may only check part of it, or miss a fault that the failure
+    // needs.
     if let Some(violation) = &trace.violation
         && follower.broken_invariant().as_ref() != Some(&violation.invariant)
     {

@@ -9,6 +9,7 @@ mod outline;
 use crate::args::StepFilter;
 use crate::diagnosis::stored::Stored;
 use lab_base::error::Error;
+use lab_base::sources;
 use lab_base::style;
 use lab_core::build::paths;
 use lab_core::console;
@@ -17,6 +18,7 @@ use lab_core::report::readable::print_wrapped;
 use lab_core::run::trace::{failures_dir, remove_stale};
 use lab_core::workbook::{Workbook, durable};
 use lab_debugger::{Run, Selection, Story, Trace, TraceFile, states, states_text};
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -47,6 +49,11 @@ pub fn read_failure(
 ) -> Result<Option<TraceFile>, Error> {
     let path = failures_dir(workbook, lab)?.join(format!("{test}.json"));
     read_from_test(workbook, &path)
+}
+
+/// Reads the learner's code for `lab`, to store in [`TraceFile::sources`].
+pub fn read_sources(workbook: &Workbook, lab: &str) -> BTreeMap<String, String> {
+    sources::read(&workbook.root, &workbook.lab_folder(lab).join("src"))
 }
 
 /// Hands the traces to the replay page. `None` deletes the corresponding file.

@@ -14,7 +14,6 @@ use crate::test_run::{self, Selection};
 use detailed::rerun;
 use lab_base::build_folder;
 use lab_base::error::Error;
-use lab_base::sources;
 use lab_base::style;
 use lab_core::names;
 use lab_core::report::readable::print_wrapped;
@@ -36,8 +35,7 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<bool, Error> {
     } else {
         replay_graded_test(workbook, args, None, &AtomicBool::new(false))?
     };
-    // If the code doesn't compile, the page still has an earlier run, maybe from another test.
-    if args.open && result.verdict != Verdict::NotBuilt {
+    if opens_page(args, &result) {
         book::open_replay(workbook, args.book)?;
     }
     Ok(result.verdict == Verdict::Passed)
@@ -191,7 +189,7 @@ fn show_recorded(
     };
 
     // Read these before hashing the code, so that a save in between shows up as an edit.
-    let sources = sources::read(&workbook.root, &workbook.lab_folder(&last.lab).join("src"));
+    let sources = last_run::read_sources(workbook, &last.lab);
     let package = testing::package(workbook, workbook.lab(&last.lab)?, Side::Learner);
     let is_same_code = last.code.is_some() && last.code == package.code_hash();
     let builder = build_folder::builder(&package.build_dir);
@@ -241,11 +239,17 @@ fn show_recorded(
     Ok(Some(result))
 }
 
+/// Returns whether the replay page is about to open. If the code doesn't compile, it isn't, because
+/// the page still has an earlier run, maybe from another test.
+fn opens_page(args: &args::Replay, result: &TestResult) -> bool {
+    args.open && result.verdict != Verdict::NotBuilt
+}
+
 /// Returns whether `result` takes the place of the run on the replay page. A page that's already
 /// open keeps its run unless there's a new one, so that it can still follow the learner's saves. A
 /// page that we're about to open mustn't show the run of some other test, though.
 fn replaces_shown_run(args: &args::Replay, result: &TestResult, has_trace: bool) -> bool {
-    has_trace || (args.open && result.verdict != Verdict::NotBuilt)
+    has_trace || opens_page(args, result)
 }
 
 const NO_SOURCE: &str = "// The code of this run wasn't recorded.\n";

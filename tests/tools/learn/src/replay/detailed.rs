@@ -8,7 +8,6 @@ use super::{NO_TRACE, replaces_shown_run};
 use crate::diagnosis::stored::{Stored, carry_marks};
 use crate::{args, last_run, own_tests};
 use lab_base::error::Error;
-use lab_base::sources;
 use lab_base::style::{self, Color, paint};
 use lab_core::build::cargo::Package;
 use lab_core::report::readable::print_wrapped;
@@ -43,7 +42,7 @@ pub(super) fn rerun(
     settings.detailed = true;
     settings.locates_fault = true;
     // Read these before the build, so that an edit during the run shows up as an edit.
-    let sources = sources::read(&workbook.root, &workbook.lab_folder(&lab.name).join("src"));
+    let sources = last_run::read_sources(workbook, &lab.name);
     let mut run = |settings: &mut Settings| {
         let (result, mut trace) = last_run::record(workbook, |path| {
             settings.trace = Some(path.to_path_buf());
