@@ -3,14 +3,14 @@
 //! We build it from a small generated workspace, because the labs are built that way too. Cargo can
 //! then reuse the simulator for them, which it wouldn't do for a member of the workbook's workspace.
 //!
-//! Cargo writes a *dep-info* file next to each thing that it builds, with the sources that went
+//! Cargo writes a *dep-info* file next to each program that it builds, with the sources that went
 //! into it. As long as none of those has changed, we don't have to start cargo or take a lock.
 
 use lab_base::built_from::{self, BuiltFrom};
 use lab_base::error::Error;
 use lab_base::portable::read_text;
 use lab_base::programs::Program;
-use lab_base::{build_folder, cargo, machine, portable};
+use lab_base::{build_folder, cargo, machine, portable, stamp};
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::Read;
@@ -26,6 +26,10 @@ const WORKSPACE_DIR: &str = "programs";
 /// The workbook's profiles, as a cargo config. In a manifest, cargo would warn about each package
 /// that they name but that this program doesn't use.
 const PROFILES_FILE: &str = "profiles.toml";
+
+/// The sources of the simulator and of our crates that it uses. We list them ourselves, because
+/// cargo 1.102 doesn't write a dep-info file for a library.
+const SIMULATOR_SOURCES: [&str; 3] = ["tests/sim/src", "tests/sim/trace/src", "labs/node/src"];
 
 /// The build of one program.
 pub struct Build {
@@ -194,14 +198,12 @@ impl Build {
 
     /// Returns the files that `executable` and the simulator were built from, and their manifests.
     fn sources(&self, executable: &Path) -> Result<Vec<PathBuf>, Error> {
-        let dep_info = executable.with_extension("d");
-        let mut text = read_text(&dep_info)?;
+        let mut files = dependencies(&read_text(&executable.with_extension("d"))?);
         if self.program == Program::Learn {
-            // The file is missing if the simulator didn't compile, which the first test reports.
-            text += &fs::read_to_string(executable.with_file_name("libsim.d")).unwrap_or_default();
+            let dirs = SIMULATOR_SOURCES.map(|dir| self.workspace.join(dir));
+            files.extend(stamp::below(dirs.into()).into_iter().map(|(path, ..)| path));
         }
 
-        let files = dependencies(&text);
         let manifests = files
             .iter()
             .flat_map(|file| file.ancestors())
@@ -273,8 +275,7 @@ fn executable(messages: &str) -> Option<PathBuf> {
 mod tests {
     #[test]
     fn a_path_in_a_dep_info_file_may_have_spaces() {
-        let files =
-            super::dependencies("/my\\ work/lab: /my\\ work/a.rs /b.rs\nlibsim.rlib: /c.rs\n");
+        let files = super::dependencies("/my\\ work/lab: /my\\ work/a.rs /b.rs\n/other: /c.rs\n");
         assert_eq!(
             files,
             ["/my work/a.rs", "/b.rs", "/c.rs"].map(std::path::PathBuf::from)

@@ -172,6 +172,23 @@ fn a_program_is_built_when_it_is_first_needed_and_when_its_source_changes() {
 }
 
 #[test]
+fn a_simulator_that_is_restored_from_a_backup_is_compiled_again() {
+    const SIM: &str = "tests/sim/src/lib.rs";
+    let workbook = Workbook::new("door_simulator");
+    assert_eq!(workbook.lab("list").code, 7);
+
+    // A lab would reuse the simulator that the launcher built, and cargo ignores an older file.
+    workbook.write(SIM, "// Restored.");
+    let path = workbook.root.join(SIM);
+    let file = File::options().append(true).open(&path).unwrap();
+    file.set_modified(std::time::UNIX_EPOCH).unwrap();
+    assert_eq!(workbook.lab("list").code, 7);
+
+    let modified = fs::metadata(path).unwrap().modified().unwrap();
+    assert!(modified > std::time::UNIX_EPOCH);
+}
+
+#[test]
 fn a_new_learner_who_chooses_a_lab_sees_its_first_task_during_the_build() {
     let workbook = Workbook::new("door_goto");
     workbook.write("book/src/toy/1-sum.md", "### Task 1.1: add\nAdd them up.\n");
