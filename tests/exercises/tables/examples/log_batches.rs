@@ -1,7 +1,7 @@
 //! The benchmark question of the message log: records in a batch, fsync, and how long a batch waits for more records.
 //!
-//! A producer and a broker, a thread each, over loopback; records of 200 bytes. The broker's files lie beside this program,
-//! so it measures the disk that the workbook is built on. Of three runs each figure is the middle one.
+//! A producer and a broker, a thread each, over loopback; records of 200 bytes. The broker's files are in `target/tables`,
+//! so it measures the workbook's disk. Of three runs each figure is the middle one.
 //!
 //! The reference's producer and log run on the kit's sockets and files; with `--features mine` the learner's. `--write` puts
 //! the tables into the book. Ends with 1 if fifty records in a batch give less than four times the single one.
@@ -257,7 +257,7 @@ fn lingers(found: &mut Findings, dir: &Path) -> Done<()> {
 
 fn main() -> ExitCode {
     Findings::of(|found| {
-        let dir = std::env::current_exe()?.with_extension("data");
+        let dir = shared::data_dir();
         batches(found, &dir)?;
         lingers(found, &dir)
     })

@@ -1,8 +1,8 @@
 //! The benchmark question of the Raft lab: batches, messages under way, and the disk.
 //!
 //! Three servers of the store, a thread each, over loopback; 64 clients put values of 256 bytes, each
-//! one at a time. The servers' files lie beside this program, so it measures the disk that the
-//! workbook is built on. Of three runs each figure is the middle one.
+//! one at a time. The servers' files are in `target/tables`, so it measures the workbook's disk.
+//! Of three runs each figure is the middle one.
 //!
 //! The reference's core runs on the kit's sockets and files; with `--features mine` the learner's.
 //! The book shows none of these figures. Ends with 1 if batches give less than five times the
@@ -24,7 +24,7 @@ use std::error::Error;
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::net::TcpListener;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::ExitCode;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -262,7 +262,7 @@ fn cells(run: Run) -> [String; 3] {
 }
 
 fn measure(found: &mut Findings) -> Done<()> {
-    let dir: PathBuf = std::env::current_exe()?.with_extension("data");
+    let dir = shared::data_dir();
     alone(&dir)?;
     let mut chart = Table::new(&["batch size × messages in flight", "writes per second"]);
     let mut all = Table::new(&[

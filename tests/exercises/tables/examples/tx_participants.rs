@@ -1,9 +1,10 @@
 //! The benchmark question of two-phase commit: how long a client waits for a commit that 1, 2, 4 or 8 participants take part in.
 //!
-//! A coordinator and eight participants, a thread each. Their files lie beside this program, so it measures the disk that the
-//! workbook is built on. One transaction runs at a time, and begins when the one before it has ended at every participant.
-//! The kinds of commits take turns, so that a slow moment of the machine falls on all of them. Each run has new files, and
-//! of its runs each figure is the middle one.
+//! A coordinator and eight participants, a thread each. Their files are in `target/tables`, so it
+//! measures the workbook's disk. One transaction runs at a time, and begins when the one before it
+//! has ended at every participant. The kinds of commits take turns, so that a slow moment of the
+//! machine falls on all of them. Each run has new files, and of its runs each figure is the middle
+//! one.
 //!
 //! The reference's nodes run on the kit's files; with `--features mine` the learner's, from stage 2 on. `--write` puts the
 //! table into the book. On Linux it ends with 1 and without a table if other programs keep the processors busy: a thread that
@@ -301,7 +302,7 @@ fn table(times: &[f64]) -> Table {
 }
 
 fn measure(found: &mut Findings) -> Done<()> {
-    let synced = medians(&std::env::current_exe()?.with_extension("data"))?;
+    let synced = medians(&shared::data_dir())?;
     let eight = ROWS[3];
     let (in_turn, at_once) = (synced[eight.0], synced[eight.1]);
     found.holds(

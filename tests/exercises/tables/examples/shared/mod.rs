@@ -28,6 +28,13 @@ pub fn criterion(lab: &str, filter: &str) -> ExitCode {
     ExitCode::from(u8::from(!status.expect("cargo can be started").success()))
 }
 
+/// Returns the directory for this example's data. It's in the workbook, because the system's
+/// temporary directory may be in memory, where a sync costs nothing.
+pub fn data_dir() -> PathBuf {
+    let tables = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../target/tables");
+    PathBuf::from(tables).join(env!("CARGO_CRATE_NAME"))
+}
+
 /// A Markdown table.
 pub struct Table {
     text: String,

@@ -1,7 +1,7 @@
 //! Runs a crate's tests for the replay page, using plain `cargo test`. Environment variables
 //! (`LAB_…`) tell the simulator which run to repeat and where to write its trace.
 //!
-//! The traces go in a `replayed` directory next to this executable:
+//! The traces go in `replayed`, a directory of our own in the crate's target directory:
 //!
 //! - `failure.json` is the last failure that the tests found.
 //! - `last.json` is the detailed rerun that the page shows.
@@ -11,6 +11,7 @@ use crate::page::{Change, Task, TaskResult, Tests};
 use lab_base::sources;
 use lab_debugger::format::Replay;
 use lab_debugger::{Run, Trace, TraceFile};
+use serde::Deserialize;
 use std::error::Error;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -45,10 +46,11 @@ impl CargoTests {
         let package: PathBuf = env::var_os("CARGO_MANIFEST_DIR")
             .ok_or("start this program with `cargo replay`")?
             .into();
-        let dir = env::current_exe()?.with_file_name("replayed");
+        let metadata = read_metadata(&package)?;
+        let dir = metadata.target_directory.join("replayed");
         fs::create_dir_all(&dir)?;
         Ok(CargoTests {
-            workspace: workspace_of(&package)?,
+            workspace: metadata.workspace_root,
             package,
             features,
             trace: dir.join("last.json"),
@@ -259,15 +261,21 @@ fn cargo(package: &Path) -> Command {
     command
 }
 
-fn workspace_of(package: &Path) -> Result<PathBuf> {
+/// The part of `cargo metadata` that we need.
+#[derive(Deserialize)]
+struct Metadata {
+    workspace_root: PathBuf,
+    target_directory: PathBuf,
+}
+
+fn read_metadata(package: &Path) -> Result<Metadata> {
     let output = cargo(package)
-        .args(["locate-project", "--workspace", "--message-format=plain"])
+        .args(["metadata", "--no-deps", "--format-version=1"])
         .output()?;
-    let manifest = String::from_utf8(output.stdout)?;
-    let root = Path::new(manifest.trim_end())
-        .parent()
-        .ok_or_else(|| String::from_utf8_lossy(&output.stderr))?;
-    Ok(root.into())
+    if !output.status.success() {
+        return Err(String::from_utf8_lossy(&output.stderr).into());
+    }
+    Ok(serde_json::from_slice(&output.stdout)?)
 }
 
 impl Tests for CargoTests {
