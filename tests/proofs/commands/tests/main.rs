@@ -51,6 +51,8 @@ mod names;
 mod new_lab;
 mod own_tests;
 mod pasting;
+#[cfg(unix)]
+mod pinned_programs;
 mod program_names;
 mod progress;
 mod release;

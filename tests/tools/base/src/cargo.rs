@@ -5,12 +5,15 @@ use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
 use std::process::Command;
 
+/// The variable that tells cargo where to keep its intermediate files. The compiler inherits it.
+pub const BUILD_DIR_VAR: &str = "CARGO_BUILD_BUILD_DIR";
+
 /// Makes `command` build in `dir` with our profile, overriding the environment and any config.
 pub fn build_in(command: &mut Command, dir: &Path) {
     command
         .args(["--profile", PROFILE, "--target-dir"])
         .arg(dir);
-    command.env("CARGO_BUILD_BUILD_DIR", dir);
+    command.env(BUILD_DIR_VAR, dir);
 }
 
 /// Returns a command for the cargo that started this program. It doesn't inherit the variables that

@@ -6,6 +6,7 @@
 use crate::short::{self, ending};
 use crate::{args, exercises};
 use lab_base::build_folder;
+use lab_base::cargo::BUILD_DIR_VAR;
 use lab_base::error::Error;
 use lab_base::machine::advice_after_build;
 use lab_core::build::cargo;
@@ -120,7 +121,7 @@ fn cargo_for(workbook: &Workbook, subcommand: &str, feature: &str, dir: &Path) -
     let mut command = cargo::allowing_warnings();
     command.args([subcommand, "--package", "real", "--no-default-features"]);
     command.args(["--features", feature, "--target-dir"]);
-    command.arg(dir).env("CARGO_BUILD_BUILD_DIR", dir);
+    command.arg(dir).env(BUILD_DIR_VAR, dir);
     // Favor compile time over speed, as `tests/proofs/scripts/real.sh` does.
     command.env("CARGO_PROFILE_DEV_OPT_LEVEL", "0");
     command.env("CARGO_PROFILE_DEV_LTO", "false");

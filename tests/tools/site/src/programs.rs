@@ -3,6 +3,7 @@
 
 use crate::live_program::Program;
 use crate::workspace;
+use lab_base::cargo::BUILD_DIR_VAR;
 use lab_base::error::Error;
 use lab_base::machine::advice_after_build;
 use lab_base::{build_folder, cargo};
@@ -102,7 +103,7 @@ fn build_command(root: &Path, build_dir: &Path, platform: Platform) -> Command {
         for setting in OPTIMIZE_FOR_SIZE {
             command.args(["--config", setting]);
         }
-        command.env("CARGO_BUILD_BUILD_DIR", build_dir);
+        command.env(BUILD_DIR_VAR, build_dir);
         command.env("CARGO_ENCODED_RUSTFLAGS", wasm_flags(root));
     } else {
         cargo::build_in(command.arg("--quiet"), build_dir);

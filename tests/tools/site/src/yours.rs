@@ -87,7 +87,8 @@ fn handle(
         cpu_seconds: 4,
         ..lab.limits()
     };
-    let process = capture::run(&program.file, &limits, &AtomicBool::new(false), |command| {
+    let executable = program.file.path();
+    let process = capture::run(executable, &limits, &AtomicBool::new(false), |command| {
         dir.configure(command, &workbook.lab_folder(&lab.name));
         command.args(file.parent());
     })?;

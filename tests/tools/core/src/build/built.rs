@@ -1,7 +1,7 @@
 //! The outcome of a build: the programs that compiled, and the errors that explain the others.
 
 use crate::build::diagnostics::CompileError;
-use crate::exec::temporary::PinnedProgram;
+use crate::build::pinned::PinnedProgram;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -9,10 +9,7 @@ use std::sync::Arc;
 #[derive(Clone, Default)]
 pub struct Built {
     /// The executable of each test target that compiled.
-    pub programs: BTreeMap<String, PathBuf>,
-    /// Hard links to those executables, which the next build won't overwrite. Empty for a build in
-    /// cargo's default directory.
-    pub(super) pinned: BTreeMap<String, Arc<PinnedProgram>>,
+    pub programs: BTreeMap<String, Arc<PinnedProgram>>,
     /// The output of the compiler (up to a limit) and cargo, without colors.
     pub output: String,
     pub(super) errors: Vec<CompileError>,
@@ -33,10 +30,7 @@ pub struct Built {
 impl Built {
     /// Returns the executable of `target`, or `None` if it wasn't built.
     pub fn program(&self, target: &str) -> Option<&Path> {
-        match self.pinned.get(target) {
-            Some(pinned) => Some(pinned.path()),
-            None => self.programs.get(target).map(PathBuf::as_path),
-        }
+        self.programs.get(target).map(|program| program.path())
     }
 
     /// Lists the executable of `target` under each of `names` instead, if it was built.
@@ -44,13 +38,8 @@ impl Built {
         let Some(program) = self.programs.remove(target) else {
             return;
         };
-        let pinned = self.pinned.remove(target);
-
         for name in names {
-            if let Some(pinned) = &pinned {
-                self.pinned.insert(name.clone(), Arc::clone(pinned));
-            }
-            self.programs.insert(name, program.clone());
+            self.programs.insert(name, Arc::clone(&program));
         }
     }
 
@@ -152,14 +141,13 @@ mod tests {
         let dir = PrivateDir::new().unwrap();
         let path = dir.join("stages");
         fs::write(&path, "old").unwrap();
+        let pinned = PinnedProgram::new(&path, &dir.join("build")).unwrap();
         let mut built = Built {
-            programs: [("stages".into(), path.clone())].into(),
-            pinned: [("stages".into(), Arc::new(PinnedProgram::new(&path)))].into(),
+            programs: [("stages".into(), Arc::new(pinned))].into(),
             ..Built::default()
         };
         built.share_program("stages", ["s1", "s2"].map(String::from));
 
-        fs::remove_file(&path).unwrap();
         fs::write(&path, "new").unwrap();
         for stage in ["s1", "s2"] {
             assert_eq!(fs::read(built.program(stage).unwrap()).unwrap(), b"old");

@@ -6,10 +6,10 @@
 use crate::build::diagnostics::{self, Messages};
 use crate::build::lab_copy::LearnerFiles;
 use crate::build::package::Code;
+use crate::build::pinned::PinnedProgram;
 use crate::build::workspace::Workspace;
 use crate::build::{crates, environment, independent, rustc_wrapper};
-use crate::exec::temporary::{self, PinnedProgram};
-use crate::exec::{launcher, process};
+use crate::exec::{launcher, process, temporary};
 use lab_base::built_from::{self, BuiltFrom};
 use lab_base::error::Error;
 use lab_base::style;
@@ -54,17 +54,11 @@ pub fn build_tests(
         },
     };
 
-    let mut built = match &package.code {
-        Code::InPlace => return build(package, None, targets, cancel),
-        Code::Prepared(workspace) => build(package, Some(workspace), targets, cancel)?,
-        Code::Learner(dir) => build_learners(package, dir, targets, cancel)?,
-    };
-    built.pinned = built
-        .programs
-        .iter()
-        .map(|(target, program)| (target.clone(), Arc::new(PinnedProgram::new(program))))
-        .collect();
-    Ok(built)
+    match &package.code {
+        Code::InPlace => build(package, None, targets, cancel),
+        Code::Prepared(workspace) => build(package, Some(workspace), targets, cancel),
+        Code::Learner(dir) => build_learners(package, dir, targets, cancel),
+    }
 }
 
 /// Builds a copy of the learner's code in `dir`.
@@ -288,12 +282,8 @@ fn run(command: &Command, package: &Package, cancel: &AtomicBool) -> Result<Buil
         )));
     }
 
-    let mut programs = messages.programs("test");
-    if let Some((_, program)) = messages.programs("lib").pop_first() {
-        programs.insert(UNIT_TESTS.into(), program);
-    }
     Ok(Built {
-        programs,
+        programs: pin_programs(&messages, &package.build_dir)?,
         output: messages.output.clone() + &stderr.text,
         is_spoiled_by_probe: messages.is_spoiled_by_probe,
         local_libraries: messages.local_libraries,
@@ -302,6 +292,22 @@ fn run(command: &Command, package: &Package, cancel: &AtomicBool) -> Result<Buil
         exit_status: status.to_string(),
         ..Built::default()
     })
+}
+
+/// Returns a copy of each test program that cargo reported, by target.
+fn pin_programs(
+    messages: &Messages,
+    build_dir: &Path,
+) -> Result<BTreeMap<String, Arc<PinnedProgram>>, Error> {
+    let mut programs = messages.programs("test");
+    if let Some((_, program)) = messages.programs("lib").pop_first() {
+        programs.insert(UNIT_TESTS.into(), program);
+    }
+
+    programs
+        .into_iter()
+        .map(|(target, program)| Ok((target, Arc::new(PinnedProgram::new(&program, build_dir)?))))
+        .collect()
 }
 
 /// Returns true if the guard couldn't start cargo. Its exit `code` isn't enough to tell, because it

@@ -7,6 +7,7 @@ use crate::build::rustc_wrapper;
 use crate::exec::temporary;
 use crate::limits::Limits;
 use crate::workbook::generated;
+use lab_base::cargo::BUILD_DIR_VAR;
 use lab_base::error::Error;
 use lab_base::machine::{self, Fault};
 use std::fs;
@@ -27,7 +28,7 @@ pub fn fault(build_directory: &Path, limits: &Limits) -> Result<Option<Fault>, E
         .arg("--manifest-path")
         .arg(package.join("Cargo.toml"))
         .env("CARGO_TARGET_DIR", &target)
-        .env("CARGO_BUILD_BUILD_DIR", &target);
+        .env(BUILD_DIR_VAR, &target);
     rustc_wrapper::install_wrapper(&mut command, Some(limits));
     let output = command.output();
     fs::remove_dir_all(&package).map_err(Error::file("remove", &package))?;

@@ -24,7 +24,8 @@ pub struct Package {
     pub code: Code,
     /// The compiler's limits for one target of the package.
     pub compiler_limits: Limits,
-    /// The runner's own build directory, which [`Code::InPlace`] doesn't use.
+    /// The runner's own build directory. [`Code::InPlace`] only uses it for the copies of its
+    /// programs.
     pub build_dir: PathBuf,
     /// Whether all stages are built as one program, with a module for each. That's faster when we
     /// need all of them. A learner has one program per stage, so that a save only builds one.

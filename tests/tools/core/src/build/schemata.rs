@@ -18,7 +18,6 @@ use lab_source::rust_text::{Function, functions};
 use lab_source::skeleton::Sources;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
-use std::fs;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
@@ -102,9 +101,8 @@ impl<'a> Copies<'a> {
 
             let (sources, locations) = weave(reference, &combinable, ENV_SELECTOR);
             let package = scratch.package(&sources);
-            let mut built = build(&package)?;
+            let built = build(&package)?;
             if !built.programs.is_empty() {
-                preserve_programs(&mut built, &scratch.programs_dir())?;
                 break Some(CombinedProgram {
                     numbers: combinable.into_keys().collect(),
                     package,
@@ -157,25 +155,6 @@ impl<'a> Copies<'a> {
             Ok((package, built))
         })
     }
-}
-
-/// Copies the programs to `dir`, where the next build won't overwrite them, and updates `built`.
-fn preserve_programs(built: &mut Built, dir: &Path) -> Result<(), Error> {
-    fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
-    let mut kept: BTreeMap<PathBuf, PathBuf> = BTreeMap::new();
-    for program in built.programs.values_mut() {
-        let to = match kept.get(program) {
-            Some(to) => to.clone(),
-            None => {
-                let to = dir.join(program.file_name().unwrap_or_default());
-                fs::copy(&*program, &to).map_err(Error::file("copy", program))?;
-                kept.insert(program.clone(), to.clone());
-                to
-            }
-        };
-        *program = to;
-    }
-    Ok(())
 }
 
 /// Returns true if `copy` only differs from `reference` in bodies that we can switch at run time.

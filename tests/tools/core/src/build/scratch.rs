@@ -7,15 +7,13 @@ use crate::build::lab_copy;
 use crate::build::package::{Code, Package};
 use crate::build::workspace::Workspace;
 use crate::text::patch::Patch;
+use crate::workbook::Workbook;
 use crate::workbook::tables::set;
-use crate::workbook::{Workbook, durable};
 use lab_base::build_folder::{self, PROFILE};
 use lab_base::error::Error;
 use lab_source::route::{self, Route};
 use lab_source::skeleton::{self, Sources};
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 /// One lab's reference, and what it takes to test a copy of it.
@@ -24,16 +22,11 @@ pub struct Scratch {
     tests: Workspace,
     package: Package,
     sources: Sources,
-    /// Keeps other processes from replacing the programs while we run them.
-    _lock: File,
 }
 
 impl Scratch {
     /// Reads `lab`, with its graded tests and the learner's own tests (as the target `mine`).
-    /// Blocks while another process is testing copies of a reference.
     pub fn open(workbook: &Workbook, lab: &str) -> Result<Scratch, Error> {
-        let build_dir = build_folder::for_workbook(&workbook.root);
-        let lock = durable::lock_for_long(&build_dir.join("mutants"))?;
         let solution = workbook.solution_folder(lab);
         let name = format!("{lab}-solution");
 
@@ -61,7 +54,7 @@ impl Scratch {
                 compiler_limits: workbook.lab(lab)?.compiler_limits(),
                 dir: solution,
                 code: Code::InPlace,
-                build_dir,
+                build_dir: build_folder::for_workbook(&workbook.root),
                 single_program: true,
                 quiet: true,
                 planted: None,
@@ -69,7 +62,6 @@ impl Scratch {
                 independent: Vec::new(),
                 settings: Vec::new(),
             },
-            _lock: lock,
         })
     }
 
@@ -92,15 +84,6 @@ impl Scratch {
     pub fn patched(&self, patch: &Patch) -> Result<Sources, String> {
         let mut sources = self.sources.clone();
         patch.apply(&mut sources).map(|()| sources)
-    }
-
-    /// Returns a directory for programs that the next build must not overwrite.
-    pub fn programs_dir(&self) -> PathBuf {
-        self.package
-            .build_dir
-            .join("mutants")
-            .join(self.package.lab())
-            .join("kept")
     }
 
     /// Returns the package that has `sources` in place of the reference.

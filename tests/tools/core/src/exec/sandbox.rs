@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{env, fs, io};
 
-pub use access::LIBRARY_CACHE;
+pub use access::library_cache;
 
 /// The environment variable that passes the [`Sandbox`] to child processes, as JSON.
 pub const VARIABLE: &str = "LAB_SANDBOX";

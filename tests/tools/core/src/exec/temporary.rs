@@ -127,35 +127,3 @@ fn private_dir_builder() -> fs::DirBuilder {
 fn private_dir_builder() -> fs::DirBuilder {
     fs::DirBuilder::new()
 }
-
-/// A hard link to a program, so that the next build can't replace it while its tests are running.
-pub struct PinnedProgram {
-    program: PathBuf,
-    is_link: bool,
-}
-
-impl PinnedProgram {
-    /// Creates the link, or falls back to the original path if the file system doesn't allow it.
-    pub fn new(program: &Path) -> PinnedProgram {
-        let link = unique_path(program.parent().unwrap_or(program))
-            .with_extension(std::env::consts::EXE_EXTENSION);
-        let is_link = fs::hard_link(program, &link).is_ok();
-        PinnedProgram {
-            program: if is_link { link } else { program.into() },
-            is_link,
-        }
-    }
-
-    pub fn path(&self) -> &Path {
-        &self.program
-    }
-}
-
-impl Drop for PinnedProgram {
-    fn drop(&mut self) {
-        if self.is_link {
-            // A leftover only takes up space until the next `cargo clean`.
-            let _ = fs::remove_file(&self.program);
-        }
-    }
-}

@@ -16,7 +16,7 @@ use super::hidden::HiddenTests;
 use super::program;
 use lab_base::build_folder;
 use lab_base::error::Error;
-use lab_core::exec::sandbox::{LIBRARY_CACHE, Sandbox};
+use lab_core::exec::sandbox::{self, Sandbox};
 use lab_core::exec::temporary;
 use lab_core::source::learner_sources::Files;
 use lab_core::workbook::durable::{self, Claim};
@@ -172,15 +172,18 @@ impl CleanCopy {
         let library_prefix = format!("lib{}-", self.library_name()?);
 
         let targets = entries(&self.target_dir().join("lab"));
+        for target in &targets {
+            remove(&sandbox::library_cache(target))?;
+        }
+
         let platform_targets = targets
             .iter()
             .flat_map(|target| build_folder::platforms(target));
         for target in platform_targets.chain(targets.clone()) {
-            remove(&target.join("mutants").join(&self.lab).join("kept"))?;
             let output = target.join(build_folder::PROFILE);
             for cache in entries(&output.join("incremental")) {
                 let name = cache.file_name().unwrap_or_default().to_string_lossy();
-                if name == LIBRARY_CACHE || name.starts_with("sim-") || name.starts_with("node-") {
+                if name.starts_with("sim-") || name.starts_with("node-") {
                     remove(&cache)?;
                 }
             }

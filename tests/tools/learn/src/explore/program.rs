@@ -81,7 +81,8 @@ pub fn ensure_built(
         .collect();
     let program = Program {
         stamp,
-        file: executable.clone(),
+        // The cache outlives this process, and our copy of the program doesn't.
+        file: executable.original().into(),
         left_out,
     };
 

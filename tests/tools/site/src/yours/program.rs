@@ -14,6 +14,7 @@ use lab_base::error::Error;
 use lab_core::build::cargo::{self, Package};
 use lab_core::build::lab_copy::LearnerFiles;
 use lab_core::build::package::Code;
+use lab_core::build::pinned::PinnedProgram;
 use lab_core::build::workspace::Workspace;
 use lab_core::run::testing::{self, Side};
 use lab_core::workbook::Workbook;
@@ -21,7 +22,7 @@ use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::tables::{read_table, set, table};
 use lab_source::skeleton::Sources;
 use serde_json::{Value, json};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use toml::{Table, toml};
@@ -49,7 +50,7 @@ impl Content {
 }
 
 pub struct Program {
-    pub file: PathBuf,
+    pub file: Arc<PinnedProgram>,
     functions: Vec<Function>,
 }
 

@@ -5,6 +5,7 @@
 //! testing lab's referee, but the student's library must not find it.
 
 use crate::workbook::LAB_PROOFS;
+use lab_base::cargo::BUILD_DIR_VAR;
 use std::ffi::OsString;
 use std::path::{self, Path, PathBuf};
 use std::{env, fs, io};
@@ -111,8 +112,10 @@ impl Access {
                 (Some("--extern"), Some((_, library))) => {
                     read.extend(path::absolute(library)?.parent().map(Path::to_path_buf));
                 }
-                (Some("-C"), Some(("incremental", dir))) => {
-                    let cache = path::absolute(dir)?.join(role.cache_name());
+                (Some("-C"), Some(("incremental", _))) => {
+                    let build_dir = path_in(BUILD_DIR_VAR)
+                        .ok_or_else(|| io::Error::other(format!("{BUILD_DIR_VAR} isn't set")))?;
+                    let cache = path::absolute(role.cache_dir(&build_dir))?;
                     fs::create_dir_all(&cache)?;
                     arguments[i] = format!("incremental={}", cache.display()).into();
                     caches.push(cache);
@@ -131,16 +134,19 @@ impl Access {
     }
 }
 
-/// The subdirectory of cargo's `incremental` that has the cache of a student's library.
-pub const LIBRARY_CACHE: &str = "library";
+/// Returns the directory below `build_dir` that has the incremental cache of a student's library.
+pub fn library_cache(build_dir: &Path) -> PathBuf {
+    Role::CompileLibrary.cache_dir(build_dir)
+}
 
 impl Role {
-    fn cache_name(self) -> &'static str {
-        match self {
-            Role::CompileLibrary => LIBRARY_CACHE,
+    fn cache_dir(self, build_dir: &Path) -> PathBuf {
+        let name = match self {
+            Role::CompileLibrary => "library",
             Role::CompileOwnTests => "own-tests",
             Role::CompileGradedTests | Role::RunTest => "graded-tests",
-        }
+        };
+        build_dir.join("sandbox/incremental").join(name)
     }
 }
 
