@@ -273,6 +273,29 @@ fn executable(messages: &str) -> Option<PathBuf> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+    use std::path::Path;
+
+    #[test]
+    fn the_simulators_sources_cover_each_crate_of_ours_that_it_uses() {
+        let output = lab_base::cargo::command()
+            .args(["tree", "--package", "sim", "--edges", "normal,build"])
+            .output()
+            .unwrap();
+        // A crate of ours is listed as `NAME VERSION (PATH)`.
+        let used: BTreeSet<_> = String::from_utf8(output.stdout)
+            .unwrap()
+            .lines()
+            .filter_map(|line| line.trim_end_matches(" (*)").split_once(" ("))
+            .filter_map(|(_, rest)| Path::new(rest.strip_suffix(')')?).canonicalize().ok())
+            .map(|package| package.join("src"))
+            .collect();
+
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+        let listed = super::SIMULATOR_SOURCES.map(|dir| root.join(dir).canonicalize().unwrap());
+        assert_eq!(used, listed.into());
+    }
+
     #[test]
     fn a_path_in_a_dep_info_file_may_have_spaces() {
         let files = super::dependencies("/my\\ work/lab: /my\\ work/a.rs /b.rs\n/other: /c.rs\n");
