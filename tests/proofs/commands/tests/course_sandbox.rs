@@ -106,7 +106,7 @@ fn it_includes_nothing_that_was_compiled_from_the_reference() {
     };
     assert_ne!(find("*/clean/*/libsim-*"), "");
     assert_eq!(find("*/clean/*/libtoy-*"), "");
-    assert_eq!(find("*/clean/*/pinned/*/*"), "");
+    assert_eq!(find("*/clean/*/pinned/*"), "");
     assert_ne!(find("*/clean/*/sandbox/incremental/graded-tests/*"), "");
     assert_eq!(find("*/clean/*/incremental/library/*"), "");
     let caches = find("*/clean/*/incremental/toy-*/*.bin");

@@ -117,6 +117,20 @@ fn a_saved_file_is_in_the_next_answer_and_one_that_does_not_compile_is_said() {
     assert!(ask(&copy, &question)["frame"].is_object());
 }
 
+#[test]
+fn the_next_request_needs_neither_cargo_nor_its_output() {
+    let copy = explorable("explore-cached");
+    let question = json!({ "scene": "calm", "path": [] });
+    assert!(ask(&copy, &question)["frame"].is_object());
+
+    std::fs::remove_dir_all(copy.root.join(copy.build_folder()).join("runner")).unwrap();
+    for _ in 0..2 {
+        let mut command = copy.command("explore nasty --format json");
+        command.env("CARGO", "no-such-cargo");
+        assert!(answer_of(command, &question)["frame"].is_object());
+    }
+}
+
 #[cfg(unix)]
 #[test]
 fn a_change_that_is_undone_during_its_build_is_in_no_later_answer() {

@@ -16,6 +16,7 @@ use super::hidden::HiddenTests;
 use super::program;
 use lab_base::build_folder;
 use lab_base::error::Error;
+use lab_core::build::pinned;
 use lab_core::exec::sandbox::{self, Sandbox};
 use lab_core::exec::temporary;
 use lab_core::source::learner_sources::Files;
@@ -173,6 +174,7 @@ impl CleanCopy {
 
         let targets = entries(&self.target_dir().join("lab"));
         for target in &targets {
+            remove(&pinned::dir(target))?;
             remove(&sandbox::library_cache(target))?;
         }
 

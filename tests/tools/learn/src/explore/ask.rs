@@ -70,7 +70,7 @@ pub fn handle_request(workbook: &Workbook, lab: &Lab) -> Result<Value, Error> {
         },
     };
 
-    let mut response = run_scene(workbook, lab, &program.file, &request, trace)?;
+    let mut response = run_scene(workbook, lab, program.file.path(), &request, trace)?;
     let scene = response["frame"]["scene"]
         .as_str()
         .unwrap_or(&request.scene);

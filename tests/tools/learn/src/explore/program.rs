@@ -1,11 +1,13 @@
 //! Builds the program that plays a lab's *scenes*, the setups that a learner can explore.
 //!
 //! Running cargo takes longer than handling a click in the explorer, so we cache the result in
-//! `.lab/explore/LAB.json`, and reuse it until a source file changes.
+//! `.lab/explore/LAB.json`, and reuse it until a source file changes, or another build deletes our
+//! copy of the program.
 
 use super::TARGET;
 use lab_base::error::Error;
 use lab_core::build::cargo;
+use lab_core::build::pinned::PinnedProgram;
 use lab_core::run::testing::{self, Side};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::durable;
@@ -14,18 +16,24 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-#[derive(Serialize, Deserialize)]
 pub struct Program {
-    /// The hash of the sources that it was built from.
-    stamp: Option<u64>,
-    #[serde(rename = "program")]
-    pub file: PathBuf,
+    pub file: Arc<PinnedProgram>,
     /// The error of each independent stage that doesn't compile, by its slug. The scene with that
     /// name must not be played, because it was built with the skeleton's node.
-    #[serde(default)]
     pub left_out: BTreeMap<String, String>,
+}
+
+/// The contents of the cache's file, which describe a [`Program`].
+#[derive(Serialize, Deserialize)]
+struct Cached {
+    /// The hash of the sources that it was built from.
+    stamp: Option<u64>,
+    program: PathBuf,
+    #[serde(default)]
+    left_out: BTreeMap<String, String>,
 }
 
 /// Whether a build prints the compiler's messages.
@@ -54,17 +62,18 @@ pub fn ensure_built(
     let mut package = testing::package(workbook, lab, Side::Learner);
     let stamp = package.code_hash();
     if let Ok(text) = fs::read_to_string(&cache_file)
-        && let Ok(cached) = serde_json::from_str::<Program>(&text)
+        && let Ok(cached) = serde_json::from_str::<Cached>(&text)
         && stamp.is_some()
         && cached.stamp == stamp
-        && cached.file.is_file()
+        && let Some(file) = PinnedProgram::reopen(cached.program, &package.build_dir)?
     {
-        return Ok(Build::Ready(cached));
+        return Ok(Build::Ready(Program {
+            file: Arc::new(file),
+            left_out: cached.left_out,
+        }));
     }
 
     package.quiet = output == CompilerOutput::Hidden;
-    // The build overwrites the cached program, even if we end up not caching the new one.
-    let _ = fs::remove_file(&cache_file);
     let built = cargo::build_tests(&package, &[TARGET.to_owned()], &AtomicBool::new(false))?;
     let Some(executable) = built.programs.get(TARGET) else {
         return Ok(Build::Failed {
@@ -80,9 +89,7 @@ pub fn ensure_built(
         })
         .collect();
     let program = Program {
-        stamp,
-        // The cache outlives this process, and our copy of the program doesn't.
-        file: executable.original().into(),
+        file: Arc::clone(executable),
         left_out,
     };
 
@@ -90,9 +97,16 @@ pub fn ensure_built(
     if package.code_hash() != stamp {
         return Ok(Build::Ready(program));
     }
+
+    program.file.keep();
+    let cached = Cached {
+        stamp,
+        program: program.file.path().into(),
+        left_out: program.left_out.clone(),
+    };
     fs::create_dir_all(&cache_dir).map_err(Error::file("create", &cache_dir))?;
     // Without the cache, the next request only has to run cargo again.
-    if let Ok(text) = serde_json::to_string(&program) {
+    if let Ok(text) = serde_json::to_string(&cached) {
         durable::replace(&cache_file, text.as_bytes())?;
     }
     Ok(Build::Ready(program))

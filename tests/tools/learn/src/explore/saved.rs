@@ -135,7 +135,7 @@ fn play(workbook: &Workbook, lab: &Lab, only: Option<(&str, &Settings)>) -> Resu
     };
 
     let test = TestProcess {
-        program: &program.file,
+        program: program.file.path(),
         package_dir: &workbook.lab_folder(&lab.name),
         lab: &lab.name,
         path: TEST,
