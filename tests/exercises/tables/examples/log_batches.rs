@@ -1,7 +1,8 @@
 //! The benchmark question of the message log: records in a batch, fsync, and how long a batch waits for more records.
 //!
-//! A producer and a broker, a thread each, over loopback; records of 200 bytes. The broker's files are in `target/tables`,
-//! so it measures the workbook's disk. Of three runs each figure is the middle one.
+//! A producer sends records of 200 bytes to a broker over loopback, and each has its own thread.
+//! The broker's files are in `target/tables`, so this measures the workbook's disk. Each figure is
+//! the median of three runs.
 //!
 //! The reference's producer and log run on the kit's sockets and files; with `--features mine` the learner's. `--write` puts
 //! the tables into the book. Ends with 1 if fifty records in a batch give less than four times the single one.
