@@ -5,12 +5,12 @@
 //! - `before/` has the old version of each file that changes.
 //! - `written/` has the new version of each file in `labs`. If such a file differs from both
 //!   versions later, the learner has edited it.
-//! - `files.txt` has each file's action, path and note, separated by tabs. It's written after those
-//!   copies, and before the workbook is touched.
+//! - `files.txt` has each file's action, path and note, separated by tabs.
 //! - `undo` marks a record of `--undo`.
 //! - `complete` is written last. If it's missing, the update was interrupted. Once it's rolled
 //!   back, `files.txt` is renamed to `rolled-back.txt`.
 //!
+//! A record is written as `partial`, and only gets its name just before the workbook is touched.
 //! Each file is replaced atomically, so it always has either its old contents or its new ones.
 
 use crate::plan::{Action, Plan, Step, is_missing};
@@ -30,6 +30,7 @@ pub struct Records {
     _lock: fs::File,
 }
 
+const PARTIAL_DIR: &str = "partial";
 const BEFORE_DIR: &str = "before";
 const WRITTEN_DIR: &str = "written";
 const LIST_FILE: &str = "files.txt";
@@ -47,11 +48,13 @@ pub enum Direction {
 impl Records {
     pub fn open(root: &Path) -> Result<Records, Error> {
         let dir = root.join(".lab/backup/update");
-        Ok(Records {
+        let records = Records {
             root: root.to_path_buf(),
             _lock: durable::lock(&dir)?,
             dir,
-        })
+        };
+        records.remove_partial()?;
+        Ok(records)
     }
 
     /// Returns the newest record's directory. One without a `files.txt` doesn't count, because its
@@ -74,11 +77,13 @@ impl Records {
         plan: &Plan,
         finish: impl FnOnce() -> Result<(), Error>,
     ) -> Result<PathBuf, Error> {
-        let record = self.back_up(plan)?;
-        if direction == Direction::Undo {
-            durable::replace(&record.join(UNDO_FILE), b"")?;
-        }
-        durable::replace(&record.join(LIST_FILE), format_list(plan).as_bytes())?;
+        let record = self.create(|record| {
+            self.back_up(plan, record)?;
+            if direction == Direction::Undo {
+                durable::replace(&record.join(UNDO_FILE), b"")?;
+            }
+            durable::replace(&record.join(LIST_FILE), format_list(plan).as_bytes())
+        })?;
 
         self.carry_out(plan)?;
         finish()?;
@@ -100,7 +105,7 @@ impl Records {
         let edited = self.changed_since(record, &plan)?;
         plan.retain(|path, _| !edited.contains(path));
         // The learner may have edited a file outside their labs, too.
-        self.back_up(&plan)?;
+        self.create(|record| self.back_up(&plan, record))?;
         self.carry_out(&plan)?;
 
         let list = record.join(LIST_FILE);
@@ -122,9 +127,33 @@ impl Records {
         Ok(())
     }
 
-    /// Creates a record that only has `before` and `written`, and returns its directory.
-    fn back_up(&self, plan: &Plan) -> Result<PathBuf, Error> {
-        let record = backup::create_timestamped_dir(&self.dir)?;
+    /// Creates a record with the files that `fill` writes, and returns its directory. If that
+    /// fails, as on a full disk, nothing is left behind.
+    fn create(&self, fill: impl FnOnce(&Path) -> Result<(), Error>) -> Result<PathBuf, Error> {
+        let partial = self.dir.join(PARTIAL_DIR);
+        fs::create_dir(&partial).map_err(Error::file("create", &partial))?;
+        let created = fill(&partial).and_then(|()| {
+            // This only finds a free name, because Windows can't rename onto a directory.
+            let record = backup::create_timestamped_dir(&self.dir)?;
+            fs::remove_dir(&record)
+                .and_then(|()| portable::rename(&partial, &record))
+                .map_err(Error::file("create", &record))?;
+            Ok(record)
+        });
+        let removed = self.remove_partial();
+        created.and_then(|record| removed.map(|()| record))
+    }
+
+    fn remove_partial(&self) -> Result<(), Error> {
+        let partial = self.dir.join(PARTIAL_DIR);
+        match fs::remove_dir_all(&partial) {
+            Err(error) if !is_missing(&error) => Err(Error::file("remove", &partial)(error)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Writes `before` and `written` to the directory `record`.
+    fn back_up(&self, plan: &Plan, record: &Path) -> Result<(), Error> {
         for (path, step) in changes(plan) {
             if let Some(file) = read(&self.root, path)? {
                 write(&record.join(BEFORE_DIR), path, &file)?;
@@ -135,7 +164,7 @@ impl Records {
                 write(&record.join(WRITTEN_DIR), path, file)?;
             }
         }
-        Ok(record)
+        Ok(())
     }
 
     /// Returns a plan that undoes the update in `record`.
@@ -262,4 +291,29 @@ fn write(dir: &Path, path: &str, file: &File) -> Result<(), Error> {
     durable::replace(&target, &file.bytes)?;
     file.set_executable(&target)
         .map_err(Error::file("change", &target))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use lab_core::exec::temporary::PrivateDir;
+
+    #[test]
+    fn a_backup_that_fails_leaves_nothing_behind() {
+        let root = PrivateDir::new().unwrap();
+        let root = root.join("workbook");
+        let records = Records::open(&root).unwrap();
+        let entries = || fs::read_dir(&records.dir).unwrap().count();
+        let before = entries();
+
+        // The second copy fails, because the first one is where its directory should be.
+        let file = || File {
+            bytes: b"new".into(),
+            is_executable: false,
+        };
+        let plan = Plan::from(["labs/a", "labs/a/b"].map(|path| (path.into(), Step::add(file()))));
+        assert!(records.apply(Direction::Update, &plan, || Ok(())).is_err());
+        assert_eq!(entries(), before);
+        assert!(!root.join("labs").exists());
+    }
 }
