@@ -1,6 +1,7 @@
 //! Puts some version of a lab into a [`Workspace`], together with its graded tests and the learner's
 //! own tests.
 
+use crate::build::edits::Edit;
 use crate::build::package::Package;
 use crate::build::workspace::Workspace;
 use crate::build::{own_traits, probes};
@@ -10,6 +11,7 @@ use crate::workbook::generated::manifests::join_path;
 use crate::workbook::tables::{read_table, set, with_paths};
 use lab_base::error::Error;
 use lab_source::modules;
+use lab_source::rust_text::tokens;
 use lab_source::skeleton::Sources;
 use std::fs;
 use std::path::Path;
@@ -76,7 +78,8 @@ fn manifest(root: &Path, graded: &str, name: &str, code_dir: &str) -> Result<Tab
 pub struct LearnerFiles {
     /// The files in `src` that are text.
     pub sources: Sources,
-    /// Their own tests, the README, and anything else that their code may include.
+    /// Their own tests, the README, and the other files in `src`. The rules don't let their code
+    /// include anything else, and the package may also have a server's data in it.
     pub others: Files,
 }
 
@@ -85,7 +88,7 @@ impl LearnerFiles {
     pub fn read(dir: &Path) -> Result<LearnerFiles, String> {
         let mut sources = Sources::new();
         let mut others = Files::new();
-        for (path, bytes) in read_files(dir, &[""])? {
+        for (path, bytes) in read_files(dir, &["src", "tests", "README.md"])? {
             match String::from_utf8(bytes) {
                 Ok(text) if path.starts_with("src") => _ = sources.insert(path, text),
                 Ok(text) => _ = others.insert(path, text.into()),
@@ -111,12 +114,32 @@ impl LearnerFiles {
             }
         }
 
+        edits.extend(manifest_dir_edits(&sources, code_dir));
+
         let mut workspace = with_tests(&package.root, package.lab(), &package.name, code_dir)?;
         workspace.add_sources(code_dir, sources, &edits);
         // These come last, so that the compiler sees a source that isn't UTF-8, and says so.
         workspace.add_files(code_dir, self.others.clone());
         Ok(workspace)
     }
+}
+
+/// Makes `env!("CARGO_MANIFEST_DIR")` lead to `code_dir`, as it does with plain cargo. A copy's
+/// manifest is at its root instead.
+fn manifest_dir_edits(sources: &Sources, code_dir: &str) -> Vec<Edit> {
+    const NAME: &str = "\"CARGO_MANIFEST_DIR\"";
+
+    let mut edits = Vec::new();
+    for (file, text) in sources.iter().filter(|(_, text)| text.contains(NAME)) {
+        for call in tokens(text).array_windows::<5>() {
+            if call.clone().map(|token| &text[token]) == ["env", "!", "(", NAME, ")"] {
+                let suffix = format!(", {:?})", format!("/{code_dir}"));
+                edits.push(Edit::insert(file, call[0].start, "concat!("));
+                edits.push(Edit::insert(file, call[4].end, &suffix));
+            }
+        }
+    }
+    edits
 }
 
 /// Returns the files that change when we restore the [derived traits](own_traits).

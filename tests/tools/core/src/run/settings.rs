@@ -50,6 +50,8 @@ pub struct Settings {
     /// Skip the rest of a stage's tests once one has timed out. They'd probably reach the same
     /// loop, and each would take as long.
     pub stops_after_timeout: bool,
+    /// Run in the package's directory, as cargo does, instead of in an empty one.
+    pub runs_in_package: bool,
     /// Run a test even if it has `#[ignore]`.
     pub includes_ignored: bool,
     /// Called right away with a stage's first timeout or failed [`Kind::Judged`] test, unless it's

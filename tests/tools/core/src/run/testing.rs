@@ -143,7 +143,10 @@ pub fn run_unit_tests(
     let runner = StageRunner {
         package,
         lab,
-        settings: &Settings::default(),
+        settings: &Settings {
+            runs_in_package: true,
+            ..Settings::default()
+        },
         cancel,
     };
 
@@ -254,6 +257,10 @@ impl StageRunner<'_> {
     fn set_environment(&self, command: &mut std::process::Command) {
         let settings = self.settings;
         self.package.select_copy(command);
+        if settings.runs_in_package {
+            let dir = &self.package.dir;
+            command.current_dir(dir).env("CARGO_MANIFEST_DIR", dir);
+        }
         if let Some(seeds) = settings.seeds {
             command.env("LAB_SEEDS", seeds.to_string());
         }
