@@ -158,3 +158,56 @@ fn writing_the_first_task_before_the_first_run_is_not_moving_to_another_computer
         assert!(!said.contains("another computer"), "{said}");
     }
 }
+
+#[test]
+fn unit_tests_find_the_packages_files_as_they_do_with_cargo() {
+    let copy = Copy::solved("habits_test_data");
+    copy.write("labs/toy/tests/data/ttl.txt", "900");
+    let tests = r#"
+        #[test]
+        fn relative() { std::fs::read("tests/data/ttl.txt").unwrap(); }
+        #[test]
+        fn at_run_time() {
+            let dir = std::env::var("CARGO_MANIFEST_DIR").unwrap();
+            std::fs::read(dir + "/tests/data/ttl.txt").unwrap();
+        }
+        #[test]
+        fn included() {
+            let ttl = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/ttl.txt"));
+            assert_eq!(ttl, "900");
+        }"#;
+    let library = "labs/toy/src/lib.rs";
+    copy.write(library, &(copy.read(library) + tests));
+
+    let said = copy.lab("test toy --mine");
+    for name in ["relative", "at_run_time", "included"] {
+        let has_passed = |line: &str| line.split_whitespace().take(2).eq(["ok", name]);
+        assert!(said.out.lines().any(has_passed), "{name}: {}", said.out);
+    }
+}
+
+#[test]
+fn a_servers_data_in_the_labs_directory_is_not_copied() {
+    let copy = Copy::solved("habits_server_data");
+    copy.write("labs/toy/broker1/0.log", "records");
+    copy.lab("test toy 1").ends_with(0);
+
+    let copied = copy.build_folder().join("lab-copies/toy-lab/labs/toy");
+    assert!(copy.root.join(&copied).join("src/lib.rs").exists());
+    assert!(!copy.root.join(&copied).join("broker1").exists());
+}
+
+#[test]
+fn a_task_whose_signature_rules_out_a_todo_can_be_reset() {
+    let library = "labs/toy/src/lib.rs";
+    for (name, signature) in [
+        ("const", "const fn add(left: u64, right: u64) -> u64"),
+        ("impl", "fn add(left: u64, right: u64) -> impl Into<u64>"),
+    ] {
+        let copy = Copy::solved(&format!("habits_signature_{name}"));
+        copy.edit(library, "fn add(left: u64, right: u64) -> u64", signature);
+        copy.edit(library, "add(total, *number)", "add(total, *number).into()");
+        copy.lab("reset toy --task 1.2").ends_with(0);
+        copy.lab("test toy 1").has("task 1.2").has("to do");
+    }
+}

@@ -57,6 +57,7 @@ mod program_names;
 mod progress;
 mod release;
 mod routes;
+mod routes_apart;
 mod rules;
 mod screens;
 mod shared_work;

@@ -168,7 +168,7 @@ fn a_switch_that_cannot_work_changes_nothing_and_says_why() {
     let library = copy.read(LIB);
     copy.lab("route toy whole")
         .ends_with(2)
-        .has("missing some of the `route:` comments");
+        .has("`// route: guided` above them");
     assert_eq!(copy.read(LIB), library);
 }
 
@@ -190,6 +190,7 @@ fn a_reset_or_our_solution_spares_the_other_route() {
     copy.write("labs/toy/src/whole/unused.rs", "// Later.\n");
     // Even without a `lib.rs`, we know whose files those are.
     fs::remove_file(copy.path(LIB)).unwrap();
+    copy.lab("route toy guided").ends_with(0);
     copy.lab("reset toy").has("reset the guided route of toy");
     assert_eq!(copy.read(WHOLE), MINE);
     assert_eq!(copy.read("labs/toy/src/whole/unused.rs"), "// Later.\n");
@@ -398,6 +399,29 @@ fn a_submission_is_not_graded_on_the_wrong_route() {
     let bob = class.result("results", "bob");
     assert_eq!(bob["status"], "graded", "{bob}");
     assert_eq!(bob["points"], 10);
+}
+
+#[test]
+fn a_submission_without_the_markers_is_graded_on_its_own_route() {
+    let class = Class::new("route_unmarked");
+    add_route(&class.copy);
+    class.hand_in("ann/src/lib.rs", "mod whole;\npub use whole::*;\n");
+    class.hand_in("ann/src/whole.rs", MINE);
+    class.hand_in("bob/src/lib.rs", "mod mine;\npub use mine::*;\n");
+    class.hand_in("bob/src/whole.rs", &class.copy.read(WHOLE));
+    class.hand_in("bob/src/mine.rs", &MINE.replace("mine", "numbers"));
+
+    class.grade("--stages 1 --out any").ends_with(1);
+    assert_eq!(class.result("any", "ann")["points"], 10);
+    let note = class.result("any", "bob")["note"].to_string();
+    assert!(note.contains("which route"), "{note}");
+
+    class
+        .grade("--stages 1 --out one --route whole")
+        .ends_with(0);
+    for student in ["ann", "bob"] {
+        assert_eq!(class.result("one", student)["points"], 10);
+    }
 }
 
 #[test]

@@ -5,7 +5,8 @@ use crate::text::{read_chapter, task_in_heading};
 use lab_base::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
-use lab_source::route::Route;
+use lab_source::route::ownership::library;
+use lab_source::route::{Route, block};
 use lab_source::skeleton::{self, Sources};
 use std::path::Path;
 
@@ -28,7 +29,7 @@ pub fn check_manifest(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let reference = workbook.reference(lab)?;
 
     let mut problems = Vec::new();
-    if Route::in_library(&reference[Path::new(lab_source::modules::LIBRARY)]) != Route::Whole {
+    if block::find(library(&reference), Route::Whole).is_none() {
         problems.push("the reference's lib.rs has no block for the route".to_string());
     }
     for stage in &lab.stages {

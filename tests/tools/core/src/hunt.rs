@@ -156,6 +156,7 @@ impl Hunt {
             labs: vec![lab],
             hunt: Some(self),
             steps: Vec::new(),
+            undecided: Vec::new(),
         })
     }
 }

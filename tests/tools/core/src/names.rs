@@ -57,6 +57,9 @@ pub fn find<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> 
         Ok(lab) => return Ok(Named { lab, stage: None }),
         Err(error) => error,
     };
+    if workbook.undecided.iter().any(|lab| lab == word) {
+        return Err(no_such_lab);
+    }
 
     let mut found: Vec<Named<'_>> = workbook
         .labs

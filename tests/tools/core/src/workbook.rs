@@ -28,7 +28,9 @@ pub mod verdict;
 use hint_rules::HintRules;
 use hunt_layout::Hunt;
 use lab_base::error::Error;
+use lab_base::portable::read_text;
 use lab_base::root;
+use lab_source::modules::LIBRARY;
 use lab_source::route::Route;
 use lab_source::skeleton::{self, Sources};
 use manifest::{Catalogue, Lab, Stage, Step};
@@ -73,6 +75,14 @@ pub fn trace_of(included: &Path) -> Option<PathBuf> {
     is_list.then(|| included.with_extension("json"))
 }
 
+/// Returns the error for a command that needs the route of an [undecided](Workbook::undecided) lab.
+pub fn unknown_route(lab: &str) -> Error {
+    Error::Usage(format!(
+        "we can't tell from labs/{lab}/{LIBRARY} which route you're on. To choose, run `cargo lab \
+         route {lab} guided` or `cargo lab route {lab} whole`"
+    ))
+}
+
 /// A copy of the workbook on disk, with its manifests loaded.
 pub struct Workbook {
     pub root: PathBuf,
@@ -83,6 +93,9 @@ pub struct Workbook {
     pub hunt: Option<Hunt>,
     /// The steps of the short course. [`crate::short::view`] sets them if the learner is on it.
     pub steps: Vec<Step>,
+    /// The labs whose route [`Workbook::on_learners_routes`] couldn't tell. They aren't in `labs`,
+    /// so no command can treat them as if they were on either route.
+    pub undecided: Vec<String>,
 }
 
 impl Workbook {
@@ -117,16 +130,52 @@ impl Workbook {
             labs,
             hunt: None,
             steps: Vec::new(),
+            undecided: Vec::new(),
         })
     }
 
     /// Adapts each lab to the route that's on in the learner's code. Until then, all labs describe
     /// their guided route.
-    pub fn on_learners_routes(mut self) -> Workbook {
-        for lab in self.labs.iter_mut().filter(|lab| lab.has_routes()) {
-            lab.take_route(Route::in_package(&self.root.join("labs").join(&lab.name)));
+    pub fn on_learners_routes(mut self) -> Result<Workbook, Error> {
+        for mut lab in std::mem::take(&mut self.labs) {
+            match self.learners_route(&lab)? {
+                Some(route) => {
+                    lab.take_route(route);
+                    self.labs.push(lab);
+                }
+                None => self.undecided.push(lab.name),
+            }
         }
-        self
+        Ok(self)
+    }
+
+    /// Returns the route that the learner's code is on right now, or `None` if we can't tell.
+    pub fn learners_route(&self, lab: &Lab) -> Result<Option<Route>, Error> {
+        if !lab.has_routes() || self.hunt.is_some() {
+            return Ok(Some(lab.route));
+        }
+
+        let starter = self.starter_library(&lab.name)?;
+        let dir = self.lab_folder(&lab.name);
+        if !dir.join("src").exists() {
+            // There's no work on either route, and `reset` will bring back the starter code.
+            return Ok(Route::detect(&starter, &starter));
+        }
+        // An unreadable file shouldn't stop the other labs. `cargo lab route` reports the error.
+        let library = std::fs::read(dir.join(LIBRARY)).unwrap_or_default();
+        Ok(Route::detect(&String::from_utf8_lossy(&library), &starter))
+    }
+
+    /// Reads our `lib.rs`, which has a block for each route that this workbook offers.
+    pub fn starter_library(&self, lab: &str) -> Result<String, Error> {
+        read_text(&self.solution_folder(lab).join(LIBRARY))
+    }
+
+    /// Fails if any lab is [undecided](Workbook::undecided).
+    pub fn require_routes(&self) -> Result<(), Error> {
+        self.undecided
+            .first()
+            .map_or(Ok(()), |lab| Err(unknown_route(lab)))
     }
 
     /// Reads a lab's manifest again, without any adaptation, and adapts it to `route`.
@@ -146,6 +195,9 @@ impl Workbook {
     pub fn lab(&self, name: &str) -> Result<&Lab, Error> {
         if let Some(lab) = self.labs.iter().find(|lab| lab.name == name) {
             return Ok(lab);
+        }
+        if self.undecided.iter().any(|lab| lab == name) {
+            return Err(unknown_route(name));
         }
         let names: Vec<&str> = self.labs.iter().map(|lab| lab.name.as_str()).collect();
         Err(Error::Usage(format!(
@@ -189,8 +241,11 @@ impl Workbook {
     }
 
     /// Fails with advice if the lab's `lib.rs` is missing. Cargo's own error doesn't say how to
-    /// restore it.
+    /// restore it. Also fails if the file has changed so that we can't tell its route.
     pub fn require_lib(&self, lab: &str) -> Result<(), Error> {
+        if self.learners_route(self.lab(lab)?)?.is_none() {
+            return Err(unknown_route(lab));
+        }
         if self.lab_folder(lab).join("src/lib.rs").is_file() {
             return Ok(());
         }

@@ -62,7 +62,7 @@ enum Format {
 
 /// Runs the command, and returns its exit code, which is 0 if every point was earned.
 pub fn command(args: &Args) -> Result<u8, Error> {
-    let workbook = &Workbook::open()?.on_learners_routes();
+    let workbook = &Workbook::open()?.on_learners_routes()?;
     let named = args
         .lab
         .as_ref()
@@ -80,11 +80,11 @@ pub fn command(args: &Args) -> Result<u8, Error> {
                 .unwrap_or_else(|| workbook.assigned(named.lab));
             vec![(named.lab, stages)]
         }
-        None => workbook
-            .labs
-            .iter()
-            .map(|lab| (lab, workbook.assigned(lab)))
-            .collect::<Vec<_>>(),
+        None => {
+            workbook.require_routes()?;
+            let labs = workbook.labs.iter();
+            labs.map(|lab| (lab, workbook.assigned(lab))).collect()
+        }
     };
     grade(workbook, &labs, args.format, &key).map(code)
 }

@@ -92,6 +92,7 @@ fn select_stage<'w>(
 
 /// Fails unless the learner's Raft is complete enough for `--own-raft`.
 fn require_raft(workbook: &Workbook) -> Result<(), Error> {
+    workbook.require_routes()?;
     let Ok(raft) = workbook.lab("raft") else {
         return Err(Error::Environment(
             "this handout doesn't include the Raft lab, so you can't use --own-raft".into(),

@@ -64,7 +64,7 @@ pub fn run(arguments: &[OsString]) -> Result<u8, Error> {
         ));
     }
 
-    let full_workbook = Workbook::open()?.on_learners_routes();
+    let full_workbook = Workbook::open()?.on_learners_routes()?;
     if let Some(hunt) = hunt::target_of(&full_workbook, &line)? {
         return hunt::redirect(&full_workbook, hunt, line);
     }
@@ -95,7 +95,7 @@ fn dispatch(workbook: &Workbook, command: &Command) -> Result<u8, Error> {
         Command::List(args) => list::list(workbook, args).map(success),
         Command::Next => list::next(workbook).map(success),
         Command::Goto(args) => list::goto(workbook, args).map(success),
-        Command::Route(args) => route::command(workbook, args).map(success),
+        Command::Route(args) => route::command(args).map(success),
         Command::Test(args) => test_command::test(workbook, args).map(code),
         Command::Hint(args) => hint::command(workbook, args).map(success),
         Command::Replay(args) => replay::replay(workbook, args).map(code),

@@ -8,12 +8,12 @@ use crate::{args, route};
 use lab_base::error::Error;
 use lab_base::style::{self, Color, paint};
 use lab_core::report::readable::print_wrapped;
-use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::contents;
 use lab_core::workbook::manifest::{Lab, OWN_TESTS_PERCENT, Stage};
 use lab_core::workbook::progress::{Progress, StageId};
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::as_sentence;
+use lab_core::workbook::{Workbook, unknown_route};
 use lab_source::route::Route;
 
 pub fn list(workbook: &Workbook, args: &args::List) -> Result<(), Error> {
@@ -69,6 +69,10 @@ pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Resul
             style::put(&star_lines(&progress, lab, stage));
         }
         style::put(&overview::below_stages(workbook, &progress, lab)?);
+    }
+
+    for lab in &workbook.undecided {
+        print_wrapped(&format!("\n  {lab} is left out: {}\n", unknown_route(lab)));
     }
 
     let mut stages = labs.iter().flat_map(|lab| &lab.stages);
@@ -185,7 +189,7 @@ pub fn goto(workbook: &Workbook, args: &args::Goto) -> Result<(), Error> {
 
     let is_new_to_lab = !progress.has_record(name, 1) && workbook.steps.is_empty();
     if is_new_to_lab && lab.route == Route::Guided {
-        print_wrapped(&route::offer(workbook, lab).unwrap_or_default());
+        print_wrapped(&route::offer(workbook, name, Route::Whole).unwrap_or_default());
     }
     Ok(())
 }

@@ -5,6 +5,7 @@ pub mod change;
 pub mod finished;
 pub mod functions;
 pub mod reference;
+pub mod replacement;
 
 use crate::args;
 use lab_base::error::Error;

@@ -5,11 +5,12 @@
 
 use crate::part::change::Change;
 use crate::part::reference::Reference;
-use crate::part::{Part, confirm, finished};
+use crate::part::{Part, confirm, finished, replacement};
 use crate::{args, short};
 use lab_base::error::Error;
 use lab_base::portable::slashed;
 use lab_base::style;
+use lab_core::report::readable::print_wrapped;
 use lab_core::source::backup;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::{self, lock_file};
@@ -30,7 +31,7 @@ pub fn reset(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     let starter = skeleton::derive(&workbook.solution_folder(name))?;
     let skeletons = part.lab.route.select(starter);
     if part.is_whole_lab() {
-        backup::replace_route(workbook, part.lab, &skeletons)?;
+        replacement::replace(workbook, part.lab, &skeletons, args.yes)?;
         if !workbook.lab_folder(name).join("Cargo.toml").exists() {
             restore_manifest(workbook, part.lab)?;
         }
@@ -67,7 +68,7 @@ pub fn reset(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     Ok(())
 }
 
-/// Resets some stages or a task. If that would affect other stages' work, it asks first unless
+/// Resets some stages or a task. If that would affect another stage or route, it asks first unless
 /// `yes` is set, and returns false if the learner declines.
 fn reset_part(
     workbook: &Workbook,
@@ -92,7 +93,7 @@ fn reset_part(
         part.title(),
         change.summary
     );
-    let must_ask = change.touches_other_stages && !yes;
+    let must_ask = change.touches_other_work && !yes;
     if must_ask && !confirm(&question, &format!("reset {}", part.to_args()))? {
         return Ok(false);
     }
@@ -108,6 +109,10 @@ fn reset_part(
         "The rest of your code depends on this part. Change that code first, or reset more: \
          `cargo lab {wider_command}`"
     ))?;
+    if change.touches_other_work && yes {
+        // The learner hasn't seen the question, which lists these.
+        print_wrapped(&format!("replaced:\n{}", change.summary));
+    }
     Ok(true)
 }
 

@@ -3,36 +3,41 @@
 use crate::{args, list};
 use lab_base::error::Error;
 use lab_base::portable::read_text;
+use lab_core::names;
 use lab_core::report::readable::print_wrapped;
-use lab_core::short::LEAVE;
+use lab_core::short::{self, LEAVE};
 use lab_core::source::learner_sources;
 use lab_core::workbook::manifest::{Lab, WHOLE_INTRODUCTION};
-use lab_core::workbook::{Workbook, results, standing};
+use lab_core::workbook::{Workbook, results, standing, unknown_route};
 use lab_source::modules::LIBRARY;
-use lab_source::route::Route;
+use lab_source::route::{Route, block};
 use lab_source::skeleton;
 use std::path::{Path, PathBuf};
 
-pub fn command(workbook: &Workbook, args: &args::Route) -> Result<(), Error> {
-    let lab = workbook.lab(&args.lab)?;
+/// Opens a workbook of its own, which also has the labs whose route we can't tell.
+pub fn command(args: &args::Route) -> Result<(), Error> {
+    let workbook = &Workbook::open()?;
+    let lab = names::find_for_learner(workbook, &args.lab)?.lab;
     let name = &lab.name;
     if !lab.has_routes() {
         return Err(only_one_route(workbook, lab));
     }
 
-    let Some(route) = args.route.filter(|route| *route != lab.route) else {
-        let current = lab.route;
+    let current = workbook.learners_route(lab)?;
+    let Some(route) = args.route.filter(|route| Some(*route) != current) else {
+        let current = current.ok_or_else(|| unknown_route(name))?;
         print_wrapped(&format!("{name} is on the {current} route\n"));
-        print_wrapped(&offer(workbook, lab).unwrap_or_default());
+        print_wrapped(&offer(workbook, name, current.other()).unwrap_or_default());
         return Ok(());
     };
-    if !workbook.steps.is_empty() {
+    let has_lent_code = |lab| !short::lent(workbook, lab).is_empty();
+    if route == Route::Whole && workbook.labs.iter().any(has_lent_code) {
         return Err(Error::Usage(format!(
             "the short course only has the guided route. To leave it, run {LEAVE}"
         )));
     }
 
-    switch(workbook, lab, route)?;
+    switch(workbook, name, route)?;
     print_wrapped(&format!(
         "{name} is now on the {route} route. Your code and points from the {} route are kept for \
          when you switch back.\n",
@@ -46,18 +51,14 @@ pub fn command(workbook: &Workbook, args: &args::Route) -> Result<(), Error> {
     go_to_open_stage(name)
 }
 
-/// Returns a line that says how to take the lab's other route, if this workbook has it.
-pub fn offer(workbook: &Workbook, lab: &Lab) -> Option<String> {
-    let other = lab.route.other();
-    other.switch_on(&starter_library(workbook, lab).ok()?)?;
-    let purpose = match other {
+/// Returns a line that says how to take `route`, if this workbook has it for `lab`.
+pub fn offer(workbook: &Workbook, lab: &str, route: Route) -> Option<String> {
+    block::find(&workbook.starter_library(lab).ok()?, route)?;
+    let purpose = match route {
         Route::Guided => "To fill in the key functions of our code instead",
         Route::Whole => "To write all of it yourself, from an empty file",
     };
-    Some(format!(
-        "{purpose}, run `cargo lab route {} {other}`.\n",
-        lab.name
-    ))
+    Some(format!("{purpose}, run `cargo lab route {lab} {route}`.\n"))
 }
 
 fn only_one_route(workbook: &Workbook, lab: &Lab) -> Error {
@@ -74,33 +75,25 @@ fn only_one_route(workbook: &Workbook, lab: &Lab) -> Error {
     Error::Usage(message)
 }
 
-fn starter_library(workbook: &Workbook, lab: &Lab) -> Result<String, Error> {
-    let file = workbook.solution_folder(&lab.name).join(LIBRARY);
-    read_text(&file)
-}
-
 /// Rewrites the learner's `lib.rs`, after restoring any of the route's files that they deleted.
-fn switch(workbook: &Workbook, lab: &Lab, route: Route) -> Result<(), Error> {
-    let name = &lab.name;
-    if route.switch_on(&starter_library(workbook, lab)?).is_none() {
+fn switch(workbook: &Workbook, name: &str, route: Route) -> Result<(), Error> {
+    let starter = &workbook.starter_library(name)?;
+    if block::find(starter, route).is_none() {
         return Err(Error::Usage(format!(
             "your course has assigned the {} route of `{name}`",
-            lab.route
+            route.other()
         )));
     }
 
-    workbook.require_lib(name)?;
     let dir = workbook.lab_folder(name);
     let file = dir.join(LIBRARY);
-    let library = read_text(&file)?;
-    // With only one of the two blocks, both routes would end up being compiled.
-    let has_way_back = |switched: &String| lab.route.switch_on(switched).is_some();
-    let Some(switched) = route.switch_on(&library).filter(has_way_back) else {
-        return Err(Error::Usage(format!(
-            "labs/{name}/{LIBRARY} is missing some of the `route:` comments that mark each \
-             route's modules. Copy them from solutions/{name}/{LIBRARY}, and try again"
-        )));
+    let yours = if file.exists() {
+        read_text(&file)?
+    } else {
+        String::new()
     };
+    let switched = switched_library(&yours, starter, route)
+        .map_err(|problem| Error::Usage(format!("labs/{name}/{LIBRARY} {problem}")))?;
 
     let remove_others = false;
     let mut missing = skeleton::derive(&workbook.solution_folder(name))?;
@@ -113,6 +106,53 @@ fn switch(workbook: &Workbook, lab: &Lab, route: Route) -> Result<(), Error> {
     learner_sources::write(&dir, &library, remove_others)
 }
 
+/// Returns `yours` with only `route` on. The error says what the learner has to change first, in a
+/// sentence that starts with the file's name.
+fn switched_library(yours: &str, starter: &str, route: Route) -> Result<String, String> {
+    let mut library = if yours.trim().is_empty() {
+        starter
+    } else {
+        yours
+    }
+    .to_string();
+    let other = route.other();
+    let candidates = Route::candidates(&library, starter);
+    let has_block = |route| block::find(&library, route).is_some();
+
+    // If we can't find the lines of the route that's on, both routes would end up being compiled.
+    let unmarked = match candidates[..] {
+        [] if !has_block(route) => Some(route),
+        _ => candidates.into_iter().find(|route| !has_block(*route)),
+    };
+    if let Some(unmarked) = unmarked {
+        return Err(format!(
+            "doesn't mark the {unmarked} route's `mod` and `use` lines. Add the line `// route: \
+             {unmarked}` above them and `// route: end` below them, and try again"
+        ));
+    }
+
+    let code = block::code(&library, other);
+    if code.matches("/*").count() != code.matches("*/").count() {
+        return Err(format!(
+            "has an unmatched `/*` or `*/` among the {other} route's lines, so we can't turn them \
+             into a comment. Remove it, and try again"
+        ));
+    }
+
+    if !has_block(route) {
+        library = block::copy(starter, &library, route);
+    }
+    route
+        .switch_on(&library)
+        .filter(|switched| Route::detect(switched, starter) == Some(route))
+        .ok_or_else(|| {
+            format!(
+                "declares the {other} route's modules outside of that route's block. Move them \
+                 below the line `route: {other}`, and try again"
+            )
+        })
+}
+
 /// Returns `src/whole/mod.rs` for `src/whole.rs`.
 fn as_mod_rs(path: &Path) -> PathBuf {
     path.with_extension("").join("mod.rs")
@@ -120,7 +160,7 @@ fn as_mod_rs(path: &Path) -> PathBuf {
 
 /// Moves to the first stage that isn't done on the lab's new route.
 fn go_to_open_stage(name: &str) -> Result<(), Error> {
-    let workbook = &Workbook::open()?.on_learners_routes();
+    let workbook = &Workbook::open()?.on_learners_routes()?;
     let lab = workbook.lab(name)?;
     let progress = standing::load(workbook)?;
     let stage = list::first_unfinished(&progress, lab)?;

@@ -36,6 +36,7 @@ const QUESTION: &str = "In the short course, you write the key functions of all 
 
 /// Starts or leaves the course. `workbook` has to be the full one, not a view.
 pub fn command(workbook: &Workbook, args: &args::Short) -> Result<(), Error> {
+    workbook.require_routes()?;
     if args.leave {
         return leave(workbook);
     }
@@ -81,6 +82,7 @@ fn require_steps(workbook: &Workbook) -> Result<Vec<Step>, Error> {
 /// for each lab that now mixes our code with a task that we would have lent.
 pub fn begin(workbook: &Workbook) -> Result<String, Error> {
     let steps = require_steps(workbook)?;
+    workbook.require_routes()?;
     if let Some(lab) = workbook.labs.iter().find(|lab| lab.route == Route::Whole) {
         return Err(Error::Usage(format!(
             "the short course only has the guided route: run `cargo lab route {} guided` first",

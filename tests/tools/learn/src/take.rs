@@ -4,12 +4,12 @@
 use crate::args;
 use crate::part::change::Change;
 use crate::part::reference::{self, Reference};
-use crate::part::{Part, confirm};
+use crate::part::{Part, confirm, replacement};
 use lab_base::error::Error;
 use lab_base::portable::slashed;
 use lab_base::style;
 use lab_core::report::readable::print_wrapped;
-use lab_core::source::{backup, learner_sources};
+use lab_core::source::learner_sources;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{Workbook, standing};
 use lab_source::route::Route;
@@ -132,7 +132,7 @@ fn take_lab(
         return Ok(());
     }
 
-    backup::replace_route(workbook, part.lab, &reference.solution(&stages))?;
+    replacement::replace(workbook, part.lab, &reference.solution(&stages), yes)?;
     part.mark_taken(workbook)?;
     style::put(&format!("replaced {replaced} with our solution\n"));
     Ok(())

@@ -412,7 +412,7 @@ impl<'w> Window<'w> {
 
     /// Switches to the stage that `cargo lab goto` or another window has chosen.
     fn on_progress_changed(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
-        if self.reload_if_stale(&self.workbook.labs)? {
+        if self.reload_if_stale(&self.workbook.labs)? || self.reload_if_decided()? {
             return self.switch_to(scope, self.lab, self.stage);
         }
 

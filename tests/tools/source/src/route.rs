@@ -1,35 +1,26 @@
 //! A lab's two routes: the guided one, which has tasks in our code, and one on which the learner
 //! writes the whole thing.
 //!
-//! The files of both are in one `src`, so switching never moves any code. `lib.rs` has a block for
-//! each route, and the one that's off is a comment:
+//! The files of both are in one `src`, so switching never moves any code. A lab is on the route
+//! whose modules its `lib.rs` declares. That's what cargo and rust-analyzer go by, and it travels
+//! with the learner's code, so we don't store the route anywhere else.
 //!
-//! ```text
-//! // route: guided
-//! mod election;
-//! // route: end
-//!
-//! /* route: whole
-//! mod whole;
-//! route: end */
-//! ```
-//!
-//! Those four lines are the only state, so the route travels with the learner's code.
+//! To switch, we turn one [`block`] of declarations into a comment, and the other into code.
+//! [`ownership`] tells the routes' files apart.
+
+pub mod block;
+pub mod ownership;
 
 use crate::modules::{self, LIBRARY};
+use crate::rust_text::words;
 use crate::skeleton::Sources;
 use std::collections::BTreeSet;
 use std::fmt;
-use std::fs;
-use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 /// What the name of a stage's page starts with on the whole route.
 pub const WHOLE_PAGE_PREFIX: &str = "whole-";
-
-const END_OF_CODE: &str = "// route: end";
-const END_OF_COMMENT: &str = "route: end */";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Route {
@@ -39,21 +30,43 @@ pub enum Route {
 }
 
 impl Route {
-    /// Returns the route that's on in the text of a `lib.rs`.
-    pub fn in_library(library: &str) -> Route {
-        let start = Route::Whole.start_of_code();
-        if library.lines().any(|line| line.trim() == start) {
-            Route::Whole
-        } else {
-            Route::Guided
+    pub const ALL: [Route; 2] = [Route::Guided, Route::Whole];
+
+    /// Returns the route that `library` is on, or `None` if we can't tell. Both arguments are the
+    /// text of a `lib.rs`.
+    pub fn detect(library: &str, starter: &str) -> Option<Route> {
+        let is_offered = |route| block::find(starter, route).is_some();
+        match Route::candidates(library, starter)[..] {
+            [route] => Some(route),
+            [] if !is_offered(Route::Whole) => Some(Route::Guided),
+            [] if !is_offered(Route::Guided) => Some(Route::Whole),
+            _ => None,
         }
     }
 
-    /// Returns the route that's on in the package. If `lib.rs` is unreadable, the build will report
-    /// that.
-    pub fn in_package(package: &Path) -> Route {
-        let library = fs::read(package.join(LIBRARY)).unwrap_or_default();
-        Route::in_library(&String::from_utf8_lossy(&library))
+    /// Returns the routes that `library` may be on.
+    ///
+    /// Learners add, rename and delete modules, so it's enough to declare most of those in the
+    /// route's block in `starter`. If they've renamed more than that, we go by their own block's
+    /// marker, which also breaks a tie.
+    pub fn candidates(library: &str, starter: &str) -> Vec<Route> {
+        let declared = declared_modules(library);
+        let is_compiled = |route: &Route| {
+            let modules = declared_modules(block::code(starter, *route));
+            2 * modules.intersection(&declared).count() > modules.len()
+        };
+        let is_marked =
+            |route: &Route| block::find(library, *route).is_some_and(|block| block.is_on);
+
+        let select = |test: &dyn Fn(&Route) -> bool| -> Vec<Route> {
+            Route::ALL.into_iter().filter(test).collect()
+        };
+        let certain = select(&|route| is_compiled(route) && is_marked(route));
+        if certain.is_empty() {
+            select(&|route| is_compiled(route) || is_marked(route))
+        } else {
+            certain
+        }
     }
 
     pub fn other(self) -> Route {
@@ -74,16 +87,9 @@ impl Route {
     /// Returns `library` with this route on and the other one off, or `None` if it has no block for
     /// this route.
     pub fn switch_on(self, library: &str) -> Option<String> {
-        let mut lines: Vec<String> = library.split_inclusive('\n').map(String::from).collect();
-        let block = self.block(&lines)?;
-        mark(&mut lines, &block, &self.start_of_code(), END_OF_CODE);
-
-        let other = self.other();
-        if let Some(block) = other.block(&lines) {
-            let start = other.start_of_comment();
-            mark(&mut lines, &block, &start, END_OF_COMMENT);
-        }
-        Some(lines.concat())
+        block::find(library, self)?;
+        let switched = block::turn(library, self, true);
+        Some(block::turn(&switched, self.other(), false))
     }
 
     /// Returns `sources` with this route on. They don't change if they don't have the route.
@@ -118,46 +124,19 @@ impl Route {
     pub fn select_for_good(self, sources: Sources) -> Sources {
         let mut selected = self.select(sources);
         if let Some(library) = selected.get_mut(Path::new(LIBRARY)) {
-            let mut lines: Vec<String> = library.split_inclusive('\n').map(String::from).collect();
-            if let Some(block) = self.other().block(&lines) {
-                let blank_above = lines[..*block.start()]
-                    .iter()
-                    .rev()
-                    .take_while(|line| line.trim().is_empty())
-                    .count();
-                lines.drain(block.start() - blank_above..=*block.end());
-            }
-            *library = lines.concat();
+            *library = block::remove(library, self.other());
         }
         selected
     }
-
-    /// Returns the indexes of this route's block in `lines`, whether it's on or off.
-    fn block(self, lines: &[String]) -> Option<RangeInclusive<usize>> {
-        let starts = [self.start_of_code(), self.start_of_comment()];
-        let first = lines
-            .iter()
-            .position(|line| starts.iter().any(|start| start == line.trim()))?;
-        let length = lines[first..]
-            .iter()
-            .position(|line| [END_OF_CODE, END_OF_COMMENT].contains(&line.trim()))?;
-        Some(first..=first + length)
-    }
-
-    fn start_of_code(self) -> String {
-        format!("// route: {self}")
-    }
-
-    fn start_of_comment(self) -> String {
-        format!("/* route: {self}")
-    }
 }
 
-/// Replaces the first and the last line of `block`, but keeps their line endings.
-fn mark(lines: &mut [String], block: &RangeInclusive<usize>, start: &str, end: &str) {
-    for (index, marker) in [(*block.start(), start), (*block.end(), end)] {
-        lines[index] = lines[index].replacen(lines[index].trim(), marker, 1);
-    }
+/// Returns the names of the modules that `code` loads from other files.
+fn declared_modules(code: &str) -> BTreeSet<&str> {
+    let declared = |window: &[_; 3]| match *window {
+        ["mod", name, ";"] => Some(name),
+        _ => None,
+    };
+    words(code).array_windows().filter_map(declared).collect()
 }
 
 /// Lays the `files` of another solution over `base`. If they don't include `lib.rs`, but change a
@@ -219,10 +198,39 @@ mod tests {
     fn switching_there_and_back_changes_nothing() {
         for guided in [GUIDED.to_string(), GUIDED.replace('\n', " \r\n")] {
             let whole = Route::Whole.switch_on(&guided).unwrap();
-            assert_eq!(Route::in_library(&guided), Route::Guided);
-            assert_eq!(Route::in_library(&whole), Route::Whole);
+            assert_eq!(Route::detect(&guided, GUIDED), Some(Route::Guided));
+            assert_eq!(Route::detect(&whole, GUIDED), Some(Route::Whole));
             assert_eq!(Route::Whole.switch_on(&whole).unwrap(), whole);
             assert_eq!(Route::Guided.switch_on(&whole).unwrap(), guided);
+        }
+    }
+
+    #[test]
+    fn the_modules_tell_the_route_and_a_marker_helps() {
+        let on = |route, code| format!("// route: {route}\n{code}\n// route: end\n");
+        for (library, route) in [
+            ("mod shared; pub mod whole;".into(), Some(Route::Whole)),
+            ("mod tasks; // mod whole;".into(), Some(Route::Guided)),
+            (on("whole", "mod renamed;"), Some(Route::Whole)),
+            (on("whole", "mod whole; mod tasks;"), Some(Route::Whole)),
+            (on("guided", "mod whole;"), None),
+            (
+                on("guided", "mod tasks;") + &on("whole", "mod whole;"),
+                None,
+            ),
+            ("mod tasks; mod whole;".into(), None),
+            ("mod shared; mod renamed;".into(), None),
+            (String::new(), None),
+        ] {
+            assert_eq!(Route::detect(&library, GUIDED), route, "{library}");
+        }
+    }
+
+    #[test]
+    fn a_lab_with_one_route_is_on_it() {
+        for route in Route::ALL {
+            let starter = &route.select_for_good(lab())[Path::new(LIBRARY)];
+            assert_eq!(Route::detect("mod renamed;", starter), Some(route));
         }
     }
 
@@ -257,7 +265,7 @@ mod tests {
     fn files_without_a_library_choose_their_route() {
         let route = |file: &str, text: &str| {
             let sources = overlay(&lab(), [(file.into(), text.into())].into());
-            Route::in_library(&sources[Path::new(LIBRARY)])
+            Route::detect(&sources[Path::new(LIBRARY)], GUIDED).unwrap()
         };
         assert_eq!(route("src/whole.rs", "struct Mine;"), Route::Whole);
         assert_eq!(route("src/whole.rs", "mod log;"), Route::Guided);

@@ -25,6 +25,7 @@ pub fn read_workbook(root: &Path) -> Result<Workbook, Error> {
         labs,
         hunt: None,
         steps: Vec::new(),
+        undecided: Vec::new(),
     })
 }
 

@@ -10,11 +10,13 @@ use crate::merge::{Conflict, merge};
 use crate::originals::Originals;
 use crate::plan::{self, Plan, Step, same_contents};
 use lab_base::error::Error;
+use lab_core::workbook::unknown_route;
 use lab_source::bundle::Release;
 use lab_source::contents::{self, File, Files};
 use lab_source::file_list::GENERATED;
 use lab_source::modules::LIBRARY;
 use lab_source::route::Route;
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -133,10 +135,14 @@ impl LabPlanner<'_> {
         let base = base::read(self.root, self.lab);
         let merged = match &base {
             _ if yours.is_empty() => Ok(all_added(&new)),
-            Ok(base) => {
-                let base = on_route_of(&yours, base.clone());
-                merge_sources(&base, &yours, &on_route_of(&yours, new))
-            }
+            Ok(base) => match Route::detect(&library(&yours), &library(base)) {
+                Some(route) => merge_sources(
+                    &on_route(route, base.clone()),
+                    &yours,
+                    &on_route(route, new),
+                ),
+                None => Err(unknown_route(self.lab).to_string()),
+            },
             Err(error) => Err(format!(
                 "can't work out your starter code from solutions/{} ({error})",
                 self.lab
@@ -177,14 +183,18 @@ fn source_files(files: &Files, prefix: &str) -> Files {
 
 /// Switches `starter` to the learner's route, so that the merge never changes it unless the release
 /// no longer has that route.
-fn on_route_of(yours: &Files, mut starter: Files) -> Files {
-    let text = |file: &File| String::from_utf8_lossy(&file.bytes).into_owned();
-    if let (Some(yours), Some(library)) = (yours.get(LIBRARY), starter.get_mut(LIBRARY))
-        && let Some(switched) = Route::in_library(&text(yours)).switch_on(&text(library))
+fn on_route(route: Route, mut starter: Files) -> Files {
+    if let Some(switched) = route.switch_on(&library(&starter))
+        && let Some(library) = starter.get_mut(LIBRARY)
     {
         library.bytes = switched.into_bytes();
     }
     starter
+}
+
+/// Returns the text of `lib.rs`, which is empty if the file is missing.
+fn library(files: &Files) -> Cow<'_, str> {
+    String::from_utf8_lossy(files.get(LIBRARY).map_or(&[], |file| &file.bytes))
 }
 
 fn all_added(new: &Files) -> Plan {

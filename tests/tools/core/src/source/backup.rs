@@ -1,12 +1,9 @@
 //! Backs up a learner's code to `.lab/backup/<lab>/<timestamp>` before a command overwrites it.
 
 use crate::source::learner_sources::{self, Files};
-use crate::workbook::manifest::Lab;
-use crate::workbook::{Workbook, merge_base};
+use crate::workbook::Workbook;
 use lab_base::error::Error;
 use lab_base::style;
-use lab_source::modules;
-use lab_source::skeleton::{self, Sources};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -24,28 +21,6 @@ pub fn replace(
     // Print the backup's location first. If the disk fills up, the backup is all that's left.
     create_and_report(workbook, lab, &package)?;
     learner_sources::write(&package, files, remove_others)
-}
-
-/// Backs up the lab's `src`, and then makes `sources` the only code of its route. The learner's
-/// work on the other route stays.
-pub fn replace_route(workbook: &Workbook, lab: &Lab, sources: &Sources) -> Result<(), Error> {
-    let package = workbook.lab_folder(&lab.name);
-    let starter = skeleton::derive(&workbook.solution_folder(&lab.name))?;
-    let yours = learner_sources::with_unused_texts(&package);
-    // The starter knows the other route's files even if the learner's `lib.rs` is broken.
-    let other = lab.route.other();
-    let others = &other.own_files(&starter) | &other.own_files(&yours);
-    let is_spared = |path: &Path| others.iter().any(|other| modules::is_within(path, other));
-
-    let mut files = learner_sources::to_files(sources);
-    for path in yours.into_keys().filter(|path| is_spared(path)) {
-        let file = package.join(&path);
-        files.insert(path, fs::read(&file).map_err(Error::file("read", &file))?);
-    }
-
-    let remove_others = true;
-    replace(workbook, &lab.name, &files, remove_others)?;
-    merge_base::restart(&workbook.root, &lab.name, starter, is_spared)
 }
 
 /// Backs up the package's `src` under `name`, and prints where the backup is.

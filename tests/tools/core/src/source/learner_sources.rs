@@ -125,17 +125,22 @@ fn copy_link(from: &Path, to: &Path) -> io::Result<()> {
 /// Writes `files` to the package. With `remove_others`, the other files in `src` are deleted,
 /// except for hidden ones. Unchanged files aren't touched, so that cargo doesn't recompile them.
 pub fn write(package: &Path, files: &Files, remove_others: bool) -> Result<(), Error> {
-    let src = package.join("src");
-    ensure_real_dir(&src)?;
+    write_and_remove(package, files, |_| remove_others)
+}
 
-    if remove_others {
-        let mut entries = entries(package)?;
-        // Remove a directory's contents before the directory.
-        entries.reverse();
-        for (path, kind) in entries {
-            if !(kind.is_file() && files.contains_key(&path)) {
-                remove(&package.join(path), kind)?;
-            }
+/// Writes `files` to the package, and deletes the other entries of `src` that `should_remove`
+/// selects. A directory only goes if that leaves it empty.
+pub fn write_and_remove(
+    package: &Path,
+    files: &Files,
+    should_remove: impl Fn(&Path) -> bool,
+) -> Result<(), Error> {
+    ensure_real_dir(&package.join("src"))?;
+
+    // Remove a directory's contents before the directory.
+    for (path, kind) in entries(package)?.into_iter().rev() {
+        if should_remove(&path) && !(kind.is_file() && files.contains_key(&path)) {
+            remove(&package.join(path), kind)?;
         }
     }
 

@@ -4,7 +4,7 @@
 use crate::workbook::manifest::{Lab, Stage, Step};
 use crate::workbook::points::Points;
 use crate::workbook::progress::{Loaded, Progress};
-use crate::workbook::{Workbook, bugs};
+use crate::workbook::{Workbook, bugs, unknown_route};
 use lab_base::error::Error;
 use lab_base::notes;
 use lab_source::route::Route;
@@ -115,6 +115,12 @@ pub fn current<'w>(
     workbook: &'w Workbook,
     progress: &Progress,
 ) -> Result<(&'w Lab, &'w Stage), Error> {
+    if let Some(id) = &progress.current
+        && workbook.undecided.contains(&id.lab)
+    {
+        return Err(unknown_route(&id.lab));
+    }
+
     let chosen = progress.current.as_ref().and_then(|id| {
         let lab = workbook.labs.iter().find(|lab| lab.name == id.lab)?;
         Some((lab, lab.stage(id.stage)?))

@@ -190,12 +190,15 @@ impl<'a> Grader<'a> {
 
     /// Grades `work`. `name` says where in the student's uploads it was found.
     pub fn grade(&self, name: String, mut work: Work) -> Result<Graded, Error> {
-        let route = work.route();
-        if !self.skeleton.accepts(route) {
-            let reason = format!(
+        let problem = match self.skeleton.route_of(&work) {
+            Some(route) if self.skeleton.accepts(route) => None,
+            Some(route) => Some(format!(
                 "this work takes the {route} route, but the {} route is assigned",
                 route.other()
-            );
+            )),
+            None => Some("we can't tell from src/lib.rs which route this work takes".into()),
+        };
+        if let Some(reason) = problem {
             let mut record = self.blank_record(Status::NeedsALook, reason);
             record.counted = Some(name);
             return Ok(record.into());

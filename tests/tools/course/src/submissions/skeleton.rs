@@ -10,7 +10,7 @@ use lab_core::workbook::checksums;
 use lab_core::workbook::checksums::skeletons::Skeletons;
 use lab_core::workbook::{PROOFS, Workbook};
 use lab_source::modules::{LIBRARY, is_within};
-use lab_source::route::Route;
+use lab_source::route::{Route, block, ownership};
 use lab_source::rust_text;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,6 +42,8 @@ pub struct Skeleton {
     /// The files that only one route compiles.
     guided_files: BTreeSet<PathBuf>,
     pub whole_files: BTreeSet<PathBuf>,
+    /// Our `lib.rs` with both routes, even if only one was handed out.
+    full_library: String,
     other_labs: Vec<String>,
     /// The workbook's directories in which we don't look for work on this lab, such as `tests/sim`.
     pub provided_dirs: BTreeSet<String>,
@@ -84,6 +86,7 @@ impl Skeleton {
             files,
             guided_files: Route::Guided.own_files(&sources),
             whole_files: Route::Whole.own_files(&sources),
+            full_library: ownership::library(&sources).into(),
             other_labs: names.filter(|other| other != lab).collect(),
             provided_dirs: provided_dirs(&workbook.root, lab)?,
             functions: functions.collect(),
@@ -98,6 +101,11 @@ impl Skeleton {
         has_block(route) || (route == Route::Guided && !has_block(Route::Whole))
     }
 
+    /// Returns the route that `work` is on, or `None` if we can't tell.
+    pub fn route_of(&self, work: &Work) -> Option<Route> {
+        Route::detect(&library(&work.files), &self.full_library)
+    }
+
     /// Switches the whole route on if that's what a student without a `lib.rs` worked on. Adds a
     /// doubt if the work may be on the route that's off.
     fn settle_route(&self, work: &mut Work) {
@@ -108,7 +116,19 @@ impl Skeleton {
             work.files.insert(LIBRARY.into(), switched.into_bytes());
         }
 
-        let taken = work.route();
+        // The student's handout only had one route, so they didn't need to keep any sign of it.
+        let submitted = library(&work.files);
+        if self.route_of(work).is_none()
+            && Route::candidates(&submitted, &self.full_library).is_empty()
+            && let Some(route) = Route::detect(&submitted, &library(&self.files))
+        {
+            let marked = block::copy(&block::empty(route), &submitted, route);
+            work.files.insert(LIBRARY.into(), marked.into_bytes());
+        }
+
+        let Some(taken) = self.route_of(work) else {
+            return;
+        };
         let other = taken.other();
         let is_certain = !work.is_partial() && self.has_work_on(taken, work);
         if !is_certain && self.has_work_on(other, work) {
@@ -246,10 +266,6 @@ impl Skeleton {
 }
 
 impl Work {
-    pub fn route(&self) -> Route {
-        Route::in_library(&library(&self.files))
-    }
-
     /// Returns true if the student only submitted individual files, which we assume if `lib.rs` is
     /// missing.
     pub fn is_partial(&self) -> bool {

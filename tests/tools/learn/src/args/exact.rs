@@ -20,10 +20,6 @@ impl Command {
                 }
             }
             Command::Goto(args) => resolve_stage(workbook, &mut args.lab, &mut args.stage)?,
-            Command::Route(args) => {
-                args.lab
-                    .clone_from(&names::find_for_learner(workbook, &args.lab)?.lab.name);
-            }
             Command::Hint(args) => {
                 if let Some(lab) = &mut args.lab {
                     resolve_stage(workbook, lab, &mut args.stage)?;
@@ -55,6 +51,7 @@ impl Command {
             Command::Watch { .. }
             | Command::Short(_)
             | Command::Next
+            | Command::Route(_)
             | Command::Hunt(_)
             | Command::Doctor(_) => {}
         }

@@ -3,6 +3,7 @@
 
 use super::Part;
 use super::functions::{self, Function};
+use super::replacement::TwoRoutes;
 use crate::ticker::{PROGRESS_INTERVAL_SECS, every_second};
 use lab_base::error::Error;
 use lab_base::portable::slashed;
@@ -35,8 +36,11 @@ pub struct Change<'p> {
     changed: BTreeSet<PathBuf>,
     /// A line for each replacement, to show to the learner.
     pub summary: String,
-    /// Whether a replaced file is shared with a stage outside the part.
-    pub touches_other_stages: bool,
+    /// Whether something that's replaced is shared with the other route, or with a stage outside
+    /// the part.
+    pub touches_other_work: bool,
+    /// The files that have the learner's work, and that both routes use.
+    shared_work: BTreeSet<PathBuf>,
     /// False as long as we've only replaced bodies with `todo!`.
     may_break_build: bool,
     replaces_whole_file: bool,
@@ -56,6 +60,7 @@ impl<'p> Change<'p> {
             originals.insert(path, bytes);
         }
 
+        let routes = TwoRoutes::read(workbook, part.lab)?;
         Ok(Change {
             workbook,
             part,
@@ -64,7 +69,8 @@ impl<'p> Change<'p> {
             texts: lab_source::modules::compiled(texts),
             changed: BTreeSet::new(),
             summary: String::new(),
-            touches_other_stages: false,
+            touches_other_work: false,
+            shared_work: routes.map(|routes| routes.shared_work).unwrap_or_default(),
             may_break_build: false,
             replaces_whole_file: false,
         })
@@ -90,7 +96,10 @@ impl<'p> Change<'p> {
     fn replace_function(&mut self, yours: &Function, ours: &Function, our_text: &str) {
         let text = self.texts.entry(yours.file.clone()).or_default();
         let body = &our_text[ours.body.clone()];
-        if let ["{", "todo", "!", "(", _, ")", "}"] = words(body)[..] {
+        let is_different = words(&text[yours.body.clone()]) != words(body);
+        // `todo!` can't stand in for an `impl Trait`.
+        let has_impl = words(&text[yours.signature_range()]).contains(&"impl");
+        if !has_impl && matches!(words(body)[..], ["{", "todo", "!", "(", _, ")", "}"]) {
             text.replace_range(yours.body.clone(), &with_line_ends_of(text, body));
         } else {
             // Our body uses our parameter names, so replace the signature too.
@@ -99,13 +108,22 @@ impl<'p> Change<'p> {
             self.may_break_build = true;
         }
 
+        // Our bodies don't compile in a `const fn`, not even `todo!` with a message.
+        if let Some(keyword) = yours.const_keyword(text)
+            && ours.const_keyword(our_text).is_none()
+        {
+            text.replace_range(keyword, "");
+            self.may_break_build = true;
+        }
+
         self.changed.insert(yours.file.clone());
         self.summary += &format!(
-            "  `{}` in {} (task {})\n",
+            "  `{}` in {} (task {})",
             yours.path,
             slashed(&yours.file),
             ours.tasks.join(", ")
         );
+        self.end_summary_line(&yours.file, is_different);
     }
 
     pub fn replace_file(&mut self, path: &Path, new: &str) -> Result<(), Error> {
@@ -134,10 +152,19 @@ impl<'p> Change<'p> {
             .reduce(StageSet::union);
         if let Some(others) = other_stages {
             self.summary += &format!(", including any work on {}", others.describe());
-            self.touches_other_stages = true;
+            self.touches_other_work = true;
+        }
+        self.end_summary_line(path, true);
+        Ok(())
+    }
+
+    /// Ends the summary's line about a replacement in `path`.
+    fn end_summary_line(&mut self, path: &Path, is_different: bool) {
+        if is_different && self.shared_work.contains(path) {
+            self.summary += ", for both routes";
+            self.touches_other_work = true;
         }
         self.summary += "\n";
-        Ok(())
     }
 
     /// Backs up the lab, and writes the changes. If they break a lab that used to compile, this

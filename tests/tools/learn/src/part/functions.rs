@@ -6,7 +6,7 @@
 
 use lab_base::portable::slashed;
 use lab_core::text::function_path;
-use lab_source::rust_text::{code_only, next_body, words};
+use lab_source::rust_text::{code_only, next_body, tokens, words};
 use lab_source::skeleton::{self, Sources};
 use std::ops::Range;
 use std::path::PathBuf;
@@ -30,6 +30,18 @@ impl Function {
         self.start + name_end..self.body.end
     }
 
+    /// Returns the range from the `fn` keyword to the body.
+    pub fn signature_range(&self) -> Range<usize> {
+        self.start..self.body.start
+    }
+
+    /// Returns the range of the `const` before `fn`, with the space after it.
+    pub fn const_keyword(&self, text: &str) -> Option<Range<usize>> {
+        let before = &text[..self.start];
+        let last = tokens(before).pop()?;
+        (&before[last.clone()] == "const").then_some(last.start..self.start)
+    }
+
     /// Returns the function's source, without its doc comment.
     pub fn lines<'s>(&self, sources: &'s Sources) -> &'s str {
         let text = &sources[&self.file];
@@ -40,7 +52,7 @@ impl Function {
     }
 
     fn signature<'s>(&self, sources: &'s Sources) -> Vec<&'s str> {
-        words(&sources[&self.file][self.start..self.body.start])
+        words(&sources[&self.file][self.signature_range()])
     }
 
     fn has_any_task(&self, tasks: &[String]) -> bool {
