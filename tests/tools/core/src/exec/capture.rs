@@ -60,7 +60,9 @@ pub fn run(
 
     let output = read_capped(&path, limits.output_bytes);
     if status.code() == Some(launcher::NOT_STARTED.into()) {
-        return Err(Error::Environment(output.trim().to_string()));
+        // The launcher printed this as an error, and so will our caller.
+        let reason = output.trim().trim_start_matches("error: ");
+        return Err(Error::Environment(reason.into()));
     }
     let ended = serde_json::from_str(&report).unwrap_or(Ended {
         // The guard died before it could report, perhaps because the program killed it.

@@ -32,7 +32,6 @@ struct Cached {
     /// The hash of the sources that it was built from.
     stamp: Option<u64>,
     program: PathBuf,
-    #[serde(default)]
     left_out: BTreeMap<String, String>,
 }
 
