@@ -68,6 +68,7 @@ fn no_command_assumes_a_route() {
         "hint",
         "next",
         "goto raft",
+        "goto election",
         "list raft",
         "grade raft",
         "grade",
@@ -79,12 +80,12 @@ fn no_command_assumes_a_route() {
     }
     assert_eq!(copy.read(LIB), library);
 
-    copy.lab("goto lock").ends_with(0);
     copy.lab("list").ends_with(0).has("raft is left out");
+    copy.lab("goto lock").ends_with(0);
 
     fs::remove_file(copy.path(LIB)).unwrap();
     copy.lab("reset raft").ends_with(2);
-    copy.lab("route raft whole").ends_with(0);
+    copy.lab("route raft whole").has("we've restored ours");
     copy.lab("list raft").has("whole route");
 }
 
@@ -153,6 +154,60 @@ fn the_other_routes_links_and_data_stay() {
     copy.lab("reset raft --yes").ends_with(0);
     assert!(copy.path("labs/raft/src/whole").is_symlink());
     assert!(copy.path("labs/raft/src/names.txt").exists());
+}
+
+#[test]
+fn the_whole_route_may_use_the_guided_routes_names() {
+    let copy = after_guided_work("apart_names");
+    let names = "raft election log replication snapshot storage membership lease read_index";
+    let modules: String = names
+        .split(' ')
+        .flat_map(|name| ["mod ", name, ";"])
+        .collect();
+    copy.edit(LIB, "mod whole;", &modules);
+    copy.lab("route raft").has("raft is on the whole route");
+
+    copy.lab("reset raft --yes").ends_with(0);
+    assert!(copy.read(ELECTION).contains("// Mine."));
+    assert!(copy.path("labs/raft/src/log.rs").exists());
+}
+
+#[test]
+fn a_kept_module_does_not_get_a_second_file() {
+    let copy = after_guided_work("apart_mod_rs");
+    copy.write("labs/raft/src/kv/mod.rs", &copy.read(STORE));
+    fs::remove_file(copy.path(STORE)).unwrap();
+    copy.lab("solution raft --write --yes")
+        .has("with our solution, except for src/kv/mod.rs");
+    assert!(!copy.path(STORE).exists());
+}
+
+#[test]
+fn an_older_starter_is_not_the_learners_work() {
+    // This is what an update leaves behind if it can't merge the lab.
+    let copy = Copy::of_the_real_labs("apart_old_starter");
+    let base = ".lab/merge-base/raft/src";
+    crate::support::copy(&copy.path("labs/raft/src"), &copy.path(base));
+    for file in ["lib.rs", "op.rs", "whole.rs"] {
+        let file = format!("solutions/raft/src/{file}");
+        copy.write(&file, &format!("//! New.\n{}", copy.read(&file)));
+    }
+
+    copy.lab("reset raft").has("route of raft; ");
+    for dir in ["labs/raft/src", base] {
+        let is_new = |file| copy.read(&format!("{dir}/{file}")).contains("//! New.");
+        assert_eq!(
+            ["lib.rs", "op.rs", "whole.rs"].map(is_new),
+            [true, true, false]
+        );
+    }
+}
+
+#[test]
+fn the_route_is_known_without_our_solutions() {
+    let copy = after_guided_work("apart_no_solutions");
+    fs::remove_dir_all(copy.path("solutions")).unwrap();
+    copy.lab("list raft").ends_with(0).has("whole route");
 }
 
 #[test]

@@ -58,6 +58,7 @@ pub fn find<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> 
         Err(error) => error,
     };
     if workbook.undecided.iter().any(|lab| lab == word) {
+        // Don't let the name match another lab's stage.
         return Err(no_such_lab);
     }
 
@@ -76,6 +77,11 @@ pub fn find<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> 
             stage: find_stage(lab, word),
         });
         found.extend(in_each_lab.filter(|named| named.stage.is_some()));
+    }
+
+    if found.is_empty() {
+        // The word may be about a lab that's left out.
+        workbook.require_routes()?;
     }
 
     match found[..] {

@@ -136,9 +136,9 @@ impl Workbook {
 
     /// Adapts each lab to the route that's on in the learner's code. Until then, all labs describe
     /// their guided route.
-    pub fn on_learners_routes(mut self) -> Result<Workbook, Error> {
+    pub fn on_learners_routes(mut self) -> Workbook {
         for mut lab in std::mem::take(&mut self.labs) {
-            match self.learners_route(&lab)? {
+            match self.learners_route(&lab) {
                 Some(route) => {
                     lab.take_route(route);
                     self.labs.push(lab);
@@ -146,24 +146,29 @@ impl Workbook {
                 None => self.undecided.push(lab.name),
             }
         }
-        Ok(self)
+        self
     }
 
     /// Returns the route that the learner's code is on right now, or `None` if we can't tell.
-    pub fn learners_route(&self, lab: &Lab) -> Result<Option<Route>, Error> {
+    pub fn learners_route(&self, lab: &Lab) -> Option<Route> {
         if !lab.has_routes() || self.hunt.is_some() {
-            return Ok(Some(lab.route));
+            return Some(lab.route);
         }
 
-        let starter = self.starter_library(&lab.name)?;
+        // An unreadable file mustn't stop the other labs. A command that needs it reports the error.
         let dir = self.lab_folder(&lab.name);
-        if !dir.join("src").exists() {
-            // There's no work on either route, and `reset` will bring back the starter code.
-            return Ok(Route::detect(&starter, &starter));
-        }
-        // An unreadable file shouldn't stop the other labs. `cargo lab route` reports the error.
         let library = std::fs::read(dir.join(LIBRARY)).unwrap_or_default();
-        Ok(Route::detect(&String::from_utf8_lossy(&library), &starter))
+        let library = String::from_utf8_lossy(&library);
+        let Ok(starter) = self.starter_library(&lab.name) else {
+            return match Route::candidates(&library, "")[..] {
+                [route] => Some(route),
+                _ => None,
+            };
+        };
+
+        // Without `src`, there's no work on either route, and `reset` brings back the starter code.
+        let has_code = dir.join("src").exists();
+        Route::detect(if has_code { &library } else { &starter }, &starter)
     }
 
     /// Reads our `lib.rs`, which has a block for each route that this workbook offers.
@@ -243,7 +248,7 @@ impl Workbook {
     /// Fails with advice if the lab's `lib.rs` is missing. Cargo's own error doesn't say how to
     /// restore it. Also fails if the file has changed so that we can't tell its route.
     pub fn require_lib(&self, lab: &str) -> Result<(), Error> {
-        if self.learners_route(self.lab(lab)?)?.is_none() {
+        if self.learners_route(self.lab(lab)?).is_none() {
             return Err(unknown_route(lab));
         }
         if self.lab_folder(lab).join("src/lib.rs").is_file() {

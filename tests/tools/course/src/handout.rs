@@ -232,7 +232,7 @@ impl Handout<'_> {
     /// Regenerates each lab's generated files, since the instructor may have worked in its
     /// directory, and writes the checksums.
     fn write_generated_files(&self) -> Result<(), Error> {
-        let handout = Workbook::at(self.dest.clone())?.on_learners_routes()?;
+        let handout = Workbook::at(self.dest.clone())?.on_learners_routes();
         for lab in &handout.labs {
             for file in generated::for_learner(&handout, lab)? {
                 generated::write(&handout.root, &file)?;

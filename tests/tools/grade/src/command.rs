@@ -62,7 +62,7 @@ enum Format {
 
 /// Runs the command, and returns its exit code, which is 0 if every point was earned.
 pub fn command(args: &Args) -> Result<u8, Error> {
-    let workbook = &Workbook::open()?.on_learners_routes()?;
+    let workbook = &Workbook::open()?.on_learners_routes();
     let named = args
         .lab
         .as_ref()

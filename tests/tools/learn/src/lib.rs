@@ -64,7 +64,7 @@ pub fn run(arguments: &[OsString]) -> Result<u8, Error> {
         ));
     }
 
-    let full_workbook = Workbook::open()?.on_learners_routes()?;
+    let full_workbook = Workbook::open()?.on_learners_routes();
     if let Some(hunt) = hunt::target_of(&full_workbook, &line)? {
         return hunt::redirect(&full_workbook, hunt, line);
     }

@@ -28,7 +28,8 @@ pub fn list(workbook: &Workbook, args: &args::List) -> Result<(), Error> {
 /// that the list fits on the screen.
 pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Result<(), Error> {
     let progress = standing::load(workbook)?;
-    let (current_lab, current_stage) = standing::current(workbook, &progress)?;
+    // There's no current stage if its lab is left out, which the end of the list explains.
+    let current = standing::current(workbook, &progress).ok();
     style::put(&format!("{}\n", standing::totals(workbook, &progress)));
     if let Some(due) = workbook.catalogue.assignments.describe_due() {
         style::put(&format!("{due}\n"));
@@ -62,8 +63,9 @@ pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Resul
         };
         style::put(&format!("{gap}  {name} {}{route}\n", lab.long_title()));
         for stage in contents::stages_in_order(&workbook.labs, lab) {
-            let is_current =
-                lab.name == current_lab.name && stage.number() == current_stage.number();
+            let is_current = current.is_some_and(|(current_lab, current_stage)| {
+                lab.name == current_lab.name && stage.number() == current_stage.number()
+            });
             let line = stage_line(workbook, &progress, lab, stage, is_current);
             style::put(&format!("{line}\n"));
             style::put(&star_lines(&progress, lab, stage));

@@ -19,6 +19,8 @@ use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::standing;
 use lab_source::route::Route;
 use reference::Reference;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
 
 pub struct Part<'w> {
     pub lab: &'w Lab,
@@ -131,23 +133,27 @@ impl<'w> Part<'w> {
         }
     }
 
-    /// Records that the part's stages now contain our solution. Copying a single task doesn't
-    /// count as taking its stage.
-    pub fn mark_taken(&self, workbook: &Workbook) -> Result<(), Error> {
+    /// Records that the part's stages now contain our solution, unless they have one of the `kept`
+    /// files. Copying a single task doesn't count as taking its stage.
+    pub fn mark_taken(&self, workbook: &Workbook, kept: &BTreeSet<PathBuf>) -> Result<(), Error> {
         if self.task.is_some() {
             return Ok(());
         }
-        self.set_taken(workbook, true)
+        let mut stages = self.stages();
+        for path in kept {
+            stages.retain(|stage| !self.lab.stages_of(path).contains(&stage.number()));
+        }
+        self.set_taken(workbook, &stages, true)
     }
 
     /// Records that the part's stages no longer contain all of our solution.
     pub fn clear_taken(&self, workbook: &Workbook) -> Result<(), Error> {
-        self.set_taken(workbook, false)
+        self.set_taken(workbook, &self.stages(), false)
     }
 
-    fn set_taken(&self, workbook: &Workbook, taken: bool) -> Result<(), Error> {
+    fn set_taken(&self, workbook: &Workbook, stages: &[&Stage], taken: bool) -> Result<(), Error> {
         standing::warn(Progress::update(workbook, |progress| {
-            for stage in self.stages() {
+            for stage in stages {
                 progress.set_taken(&self.lab.name, stage.number(), taken);
             }
         })?);

@@ -30,8 +30,9 @@ pub fn reset(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     let name = args.lab.as_str();
     let starter = skeleton::derive(&workbook.solution_folder(name))?;
     let skeletons = part.lab.route.select(starter);
+    let mut kept = BTreeSet::new();
     if part.is_whole_lab() {
-        replacement::replace(workbook, part.lab, &skeletons, args.yes)?;
+        kept = replacement::replace(workbook, part.lab, &skeletons, args.yes)?;
         if !workbook.lab_folder(name).join("Cargo.toml").exists() {
             restore_manifest(workbook, part.lab)?;
         }
@@ -64,7 +65,10 @@ pub fn reset(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     } else {
         "tests/mine.rs, points and hints"
     };
-    style::put(&format!("{summary}; {unchanged} are unchanged\n"));
+    let exceptions = replacement::describe_exceptions(&kept);
+    style::put(&format!(
+        "{summary}{exceptions}; {unchanged} are unchanged\n"
+    ));
     Ok(())
 }
 

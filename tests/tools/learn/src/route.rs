@@ -9,10 +9,10 @@ use lab_core::short::{self, LEAVE};
 use lab_core::source::learner_sources;
 use lab_core::workbook::manifest::{Lab, WHOLE_INTRODUCTION};
 use lab_core::workbook::{Workbook, results, standing, unknown_route};
-use lab_source::modules::LIBRARY;
-use lab_source::route::{Route, block};
+use lab_source::modules::{LIBRARY, as_mod_rs};
+use lab_source::route::{Route, block, ownership};
 use lab_source::skeleton;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Opens a workbook of its own, which also has the labs whose route we can't tell.
 pub fn command(args: &args::Route) -> Result<(), Error> {
@@ -23,7 +23,7 @@ pub fn command(args: &args::Route) -> Result<(), Error> {
         return Err(only_one_route(workbook, lab));
     }
 
-    let current = workbook.learners_route(lab)?;
+    let current = workbook.learners_route(lab);
     let Some(route) = args.route.filter(|route| Some(*route) != current) else {
         let current = current.ok_or_else(|| unknown_route(name))?;
         print_wrapped(&format!("{name} is on the {current} route\n"));
@@ -92,14 +92,21 @@ fn switch(workbook: &Workbook, name: &str, route: Route) -> Result<(), Error> {
     } else {
         String::new()
     };
-    let switched = switched_library(&yours, starter, route)
+    let is_blank = yours.trim().is_empty();
+    let switched = switched_library(if is_blank { starter } else { &yours }, starter, route)
         .map_err(|problem| Error::Usage(format!("labs/{name}/{LIBRARY} {problem}")))?;
+    if is_blank {
+        print_wrapped(&format!(
+            "labs/{name}/{LIBRARY} was missing or empty, so we've restored ours. If you had added \
+             any modules, declare them again.\n"
+        ));
+    }
 
     let remove_others = false;
-    let mut missing = skeleton::derive(&workbook.solution_folder(name))?;
-    let own_files = route.own_files(&missing);
+    let mut missing = route.select(skeleton::derive(&workbook.solution_folder(name))?);
+    let declared = ownership::used_by(&switched, &missing);
     let exists = |path: &Path| dir.join(path).exists() || dir.join(as_mod_rs(path)).exists();
-    missing.retain(|path, _| own_files.contains(path) && !exists(path));
+    missing.retain(|path, _| declared.contains(path) && !exists(path));
     learner_sources::write(&dir, &learner_sources::to_files(&missing), remove_others)?;
 
     let library = [(LIBRARY.into(), switched.into_bytes())].into();
@@ -109,21 +116,16 @@ fn switch(workbook: &Workbook, name: &str, route: Route) -> Result<(), Error> {
 /// Returns `yours` with only `route` on. The error says what the learner has to change first, in a
 /// sentence that starts with the file's name.
 fn switched_library(yours: &str, starter: &str, route: Route) -> Result<String, String> {
-    let mut library = if yours.trim().is_empty() {
-        starter
-    } else {
-        yours
-    }
-    .to_string();
     let other = route.other();
-    let candidates = Route::candidates(&library, starter);
-    let has_block = |route| block::find(&library, route).is_some();
+    let has_block = |route| block::find(yours, route).is_some();
 
-    // If we can't find the lines of the route that's on, both routes would end up being compiled.
-    let unmarked = match candidates[..] {
-        [] if !has_block(route) => Some(route),
-        _ => candidates.into_iter().find(|route| !has_block(*route)),
-    };
+    // We can't turn a route off without its markers. If we don't recognize any of the modules, we
+    // take the learner's word that they're on `route`.
+    let mut in_use = Route::candidates(yours, starter);
+    if in_use.is_empty() {
+        in_use.push(route);
+    }
+    let unmarked = in_use.into_iter().find(|route| !has_block(*route));
     if let Some(unmarked) = unmarked {
         return Err(format!(
             "doesn't mark the {unmarked} route's `mod` and `use` lines. Add the line `// route: \
@@ -131,7 +133,7 @@ fn switched_library(yours: &str, starter: &str, route: Route) -> Result<String, 
         ));
     }
 
-    let code = block::code(&library, other);
+    let code = block::code(yours, other);
     if code.matches("/*").count() != code.matches("*/").count() {
         return Err(format!(
             "has an unmatched `/*` or `*/` among the {other} route's lines, so we can't turn them \
@@ -139,28 +141,25 @@ fn switched_library(yours: &str, starter: &str, route: Route) -> Result<String, 
         ));
     }
 
-    if !has_block(route) {
-        library = block::copy(starter, &library, route);
-    }
+    let library = if has_block(route) {
+        yours.to_string()
+    } else {
+        block::copy(starter, yours, route)
+    };
     route
         .switch_on(&library)
         .filter(|switched| Route::detect(switched, starter) == Some(route))
         .ok_or_else(|| {
             format!(
-                "declares the {other} route's modules outside of that route's block. Move them \
-                 below the line `route: {other}`, and try again"
+                "still declares the {other} route's modules when that route's block is off. \
+                 Remove the extra `mod` lines, and try again"
             )
         })
 }
 
-/// Returns `src/whole/mod.rs` for `src/whole.rs`.
-fn as_mod_rs(path: &Path) -> PathBuf {
-    path.with_extension("").join("mod.rs")
-}
-
 /// Moves to the first stage that isn't done on the lab's new route.
 fn go_to_open_stage(name: &str) -> Result<(), Error> {
-    let workbook = &Workbook::open()?.on_learners_routes()?;
+    let workbook = &Workbook::open()?.on_learners_routes();
     let lab = workbook.lab(name)?;
     let progress = standing::load(workbook)?;
     let stage = list::first_unfinished(&progress, lab)?;

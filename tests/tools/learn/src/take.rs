@@ -85,7 +85,7 @@ fn take_part(
     }
 
     change.apply(&conflict_advice(part))?;
-    part.mark_taken(workbook)?;
+    part.mark_taken(workbook, &BTreeSet::new())?;
     print_wrapped(&format!("copied our solution to {title} into your lab\n"));
     if yes {
         // The learner hasn't seen the question, which lists these.
@@ -132,9 +132,12 @@ fn take_lab(
         return Ok(());
     }
 
-    replacement::replace(workbook, part.lab, &reference.solution(&stages), yes)?;
-    part.mark_taken(workbook)?;
-    style::put(&format!("replaced {replaced} with our solution\n"));
+    let kept = replacement::replace(workbook, part.lab, &reference.solution(&stages), yes)?;
+    part.mark_taken(workbook, &kept)?;
+    let exceptions = replacement::describe_exceptions(&kept);
+    style::put(&format!(
+        "replaced {replaced} with our solution{exceptions}\n"
+    ));
     Ok(())
 }
 

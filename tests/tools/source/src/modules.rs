@@ -79,6 +79,11 @@ pub fn is_within(path: &Path, module: impl AsRef<Path>) -> bool {
     path.with_extension("").starts_with(directory)
 }
 
+/// Returns the other place for a module's file, such as `src/whole/mod.rs` for `src/whole.rs`.
+pub fn as_mod_rs(path: &Path) -> PathBuf {
+    path.with_extension("").join("mod.rs")
+}
+
 /// Returns the lines of the library that refer to other files. A `mod` appears twice, because its
 /// file can have two names.
 pub fn inclusions(sources: &Sources) -> Vec<Inclusion> {

@@ -44,29 +44,29 @@ impl Route {
         }
     }
 
-    /// Returns the routes that `library` may be on.
+    /// Returns each route whose block is on in `library`, or whose modules it declares.
     ///
-    /// Learners add, rename and delete modules, so it's enough to declare most of those in the
-    /// route's block in `starter`. If they've renamed more than that, we go by their own block's
-    /// marker, which also breaks a tie.
+    /// A route's modules are those of its block in `starter`. Learners rename and delete some, so
+    /// three quarters are enough. To cast doubt on a block that's on, it takes all of them, because
+    /// the learner's own design may well have an `election.rs` and a `log.rs` too.
     pub fn candidates(library: &str, starter: &str) -> Vec<Route> {
-        let declared = declared_modules(library);
-        let is_compiled = |route: &Route| {
-            let modules = declared_modules(block::code(starter, *route));
-            2 * modules.intersection(&declared).count() > modules.len()
-        };
-        let is_marked =
-            |route: &Route| block::find(library, *route).is_some_and(|block| block.is_on);
-
-        let select = |test: &dyn Fn(&Route) -> bool| -> Vec<Route> {
-            Route::ALL.into_iter().filter(test).collect()
-        };
-        let certain = select(&|route| is_compiled(route) && is_marked(route));
-        if certain.is_empty() {
-            select(&|route| is_compiled(route) || is_marked(route))
+        let is_on = |route| block::find(library, route).is_some_and(|block| block.is_on);
+        let quarters = if Route::ALL.into_iter().any(is_on) {
+            4
         } else {
-            certain
-        }
+            3
+        };
+        let declared = declared_modules(library);
+        let is_declared = |route| {
+            let modules = declared_modules(block::code(starter, route));
+            let found = modules.intersection(&declared).count();
+            found > 0 && 4 * found >= quarters * modules.len()
+        };
+
+        let routes = Route::ALL.into_iter();
+        routes
+            .filter(|route| is_on(*route) || is_declared(*route))
+            .collect()
     }
 
     pub fn other(self) -> Route {
@@ -212,7 +212,7 @@ mod tests {
             ("mod shared; pub mod whole;".into(), Some(Route::Whole)),
             ("mod tasks; // mod whole;".into(), Some(Route::Guided)),
             (on("whole", "mod renamed;"), Some(Route::Whole)),
-            (on("whole", "mod whole; mod tasks;"), Some(Route::Whole)),
+            (on("whole", "mod whole; mod tasks;"), None),
             (on("guided", "mod whole;"), None),
             (
                 on("guided", "mod tasks;") + &on("whole", "mod whole;"),

@@ -129,7 +129,7 @@ pub fn write(package: &Path, files: &Files, remove_others: bool) -> Result<(), E
 }
 
 /// Writes `files` to the package, and deletes the other entries of `src` that `should_remove`
-/// selects. A directory only goes if that leaves it empty.
+/// selects. A directory is only deleted once it's empty.
 pub fn write_and_remove(
     package: &Path,
     files: &Files,

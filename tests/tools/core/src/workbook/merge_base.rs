@@ -11,6 +11,13 @@ pub fn dir(lab: &str) -> String {
     format!(".lab/merge-base/{lab}/")
 }
 
+/// Reads the lab's base, or returns `None` if no update has had to save one.
+pub fn read(root: &Path, lab: &str) -> Result<Option<Sources>, Error> {
+    let base = root.join(dir(lab));
+    let is_saved = base.join("src").is_dir();
+    is_saved.then(|| skeleton::read_sources(&base)).transpose()
+}
+
 /// Makes the current `starter` the base of all files that aren't spared. Call this when they start
 /// over from that or from the reference solution.
 pub fn restart(
@@ -20,11 +27,10 @@ pub fn restart(
     is_spared: impl Fn(&Path) -> bool,
 ) -> Result<(), Error> {
     let base = root.join(dir(lab));
-    if !base.join("src").is_dir() {
+    let Some(mut spared) = read(root, lab)? else {
         return Ok(());
-    }
+    };
 
-    let mut spared = skeleton::read_sources(&base)?;
     spared.retain(|path, _| is_spared(path));
     if spared.is_empty() {
         // Without a saved base, an update derives it from the reference.

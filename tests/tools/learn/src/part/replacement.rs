@@ -12,9 +12,9 @@ use lab_core::short::lending::{self, Originals};
 use lab_core::source::{backup, learner_sources};
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{Workbook, merge_base};
-use lab_source::modules::LIBRARY;
-use lab_source::route::block;
+use lab_source::modules::{LIBRARY, as_mod_rs};
 use lab_source::route::ownership::{Owner, Ownership, library};
+use lab_source::route::{Route, block};
 use lab_source::skeleton::{self, Sources};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -22,6 +22,9 @@ use std::path::{Path, PathBuf};
 /// A learner's code in a lab with two routes.
 pub struct TwoRoutes {
     yours: Sources,
+    /// The starter code that the learner began with. It's older than today's if `update` couldn't
+    /// merge the lab.
+    base: Sources,
     ownership: Ownership,
     has_work_on_other_route: bool,
     /// The files that both routes use, and that would be a loss to replace.
@@ -52,10 +55,12 @@ impl TwoRoutes {
             yours.extend(taken.files);
         }
 
-        let ownership = Ownership::new(&yours, &starter);
+        let base = merge_base::read(&workbook.root, &lab.name)?.unwrap_or_else(|| starter.clone());
+        let ownership = Ownership::new(&yours, &starter, lab.route);
         let differences = |owner, ours| ownership.differences(owner, &yours, ours);
-        let has_work_on_other_route = !differences(Owner::Only(other), &starter).is_empty();
-        let mut shared_work = differences(Owner::Both, &starter);
+        let work = |owner| &differences(owner, &base) & &differences(owner, &starter);
+        let has_work_on_other_route = !work(Owner::Only(other)).is_empty();
+        let mut shared_work = work(Owner::Both);
         // A copy of our solution only matters if the other route relies on it.
         if !has_work_on_other_route {
             let stages: Vec<&Stage> = lab.stages.iter().collect();
@@ -65,6 +70,7 @@ impl TwoRoutes {
 
         Ok(Some(TwoRoutes {
             yours,
+            base,
             ownership,
             has_work_on_other_route,
             shared_work,
@@ -84,27 +90,36 @@ impl TwoRoutes {
             style::put(&format!("  labs/{}/{}\n", lab.name, slashed(path)));
         }
 
-        let is_confirmed = if yes {
-            // Whoever typed `--yes` was thinking of the route that they're on.
-            !self.has_work_on_other_route
+        // Whoever typed `--yes` was only thinking of the route that they're on.
+        let is_confirmed = if yes && !self.has_work_on_other_route {
+            print_wrapped("We're replacing them too.\n");
+            true
+        } else if !yes && style::interactive() {
+            style::confirm(&wrap_to_terminal("Replace them too, for both routes?"))
         } else {
-            let question = "Replace them too, for both routes?";
-            style::interactive() && style::confirm(&wrap_to_terminal(question))
+            print_wrapped(
+                "We're keeping them. To replace them, run this in a terminal, without --yes.\n",
+            );
+            false
         };
         if is_confirmed {
-            print_wrapped("We're replacing them too.\n");
-            return BTreeSet::new();
+            BTreeSet::new()
+        } else {
+            at_risk
         }
-        print_wrapped("We're keeping them. To replace one, delete it and run this again.\n");
-        at_risk
     }
 }
 
-/// Backs up the lab's `src`, and then makes `ours` the code of its route. With `yes`, this doesn't
-/// ask any questions.
-pub fn replace(workbook: &Workbook, lab: &Lab, ours: &Sources, yes: bool) -> Result<(), Error> {
+/// Backs up the lab's `src`, and then makes `ours` the code of its route. Returns the shared files
+/// that were kept. With `yes`, this doesn't ask any questions.
+pub fn replace(
+    workbook: &Workbook,
+    lab: &Lab,
+    ours: &Sources,
+    yes: bool,
+) -> Result<BTreeSet<PathBuf>, Error> {
     let name = &lab.name;
-    let starter = skeleton::derive(&workbook.solution_folder(name))?;
+    let mut starter = skeleton::derive(&workbook.solution_folder(name))?;
     let Some(routes) = TwoRoutes::read(workbook, lab)? else {
         let remove_others = true;
         backup::replace(
@@ -113,32 +128,57 @@ pub fn replace(workbook: &Workbook, lab: &Lab, ours: &Sources, yes: bool) -> Res
             &learner_sources::to_files(ours),
             remove_others,
         )?;
-        return merge_base::restart(&workbook.root, name, starter, |_| false);
+        merge_base::restart(&workbook.root, name, starter, |_| false)?;
+        return Ok(BTreeSet::new());
     };
 
     let kept = routes.files_to_keep(lab, ours, yes);
+    // With both `a.rs` and `a/mod.rs`, the lab wouldn't compile.
+    let is_kept = |path: &Path| kept.contains(path) || kept.contains(&as_mod_rs(path));
     let is_replaced = |path: &Path| match routes.ownership.owner(path) {
         Owner::Only(route) => route == lab.route,
-        Owner::Both => !kept.contains(path) && path != Path::new(LIBRARY),
+        Owner::Both => !is_kept(path) || path == Path::new(LIBRARY),
         Owner::Unknown => false,
     };
-    let is_missing = |path: &Path| !routes.yours.contains_key(path);
+    let merge = |old: &Sources, new: &Sources| {
+        merge_libraries(
+            library(old),
+            library(new),
+            lab.route,
+            is_kept(Path::new(LIBRARY)),
+        )
+    };
 
     let mut sources = ours.clone();
-    sources.retain(|path, _| is_replaced(path) || is_missing(path));
-    let yours = library(&routes.yours);
-    let merged = if !kept.contains(Path::new(LIBRARY)) {
-        block::copy(yours, library(ours), lab.route.other())
-    } else if block::find(yours, lab.route).is_some() {
-        block::copy(library(ours), yours, lab.route)
-    } else {
-        // The route's modules are declared among the lines that stay.
-        yours.to_string()
-    };
-    sources.insert(LIBRARY.into(), merged);
-
+    sources.retain(|path, _| is_replaced(path));
+    sources.insert(LIBRARY.into(), merge(&routes.yours, ours));
     let package = workbook.lab_folder(name);
     backup::create_and_report(workbook, name, &package)?;
     learner_sources::write_and_remove(&package, &learner_sources::to_files(&sources), is_replaced)?;
-    merge_base::restart(&workbook.root, name, starter, |path| !is_replaced(path))
+
+    starter.insert(LIBRARY.into(), merge(&routes.base, &starter));
+    merge_base::restart(&workbook.root, name, starter, |path| !is_replaced(path))?;
+    Ok(kept)
+}
+
+/// Returns a `lib.rs` that has the `new` block for `route`, and the `old` one for the other route.
+fn merge_libraries(old: &str, new: &str, route: Route, keeps_shared_lines: bool) -> String {
+    if !keeps_shared_lines {
+        block::copy(old, new, route.other())
+    } else if block::find(old, route).is_some() {
+        block::copy(new, old, route)
+    } else {
+        // The route's modules are declared among the lines that stay.
+        old.to_string()
+    }
+}
+
+/// Returns the end of a message about a replacement that left the `kept` files alone.
+pub fn describe_exceptions(kept: &BTreeSet<PathBuf>) -> String {
+    let names: Vec<String> = kept.iter().map(|path| slashed(path)).collect();
+    if names.is_empty() {
+        String::new()
+    } else {
+        format!(", except for {}", names.join(", "))
+    }
 }

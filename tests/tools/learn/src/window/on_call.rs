@@ -26,7 +26,7 @@ impl Window<'_> {
             b'i' => print_wrapped(&(texts::report(hunt) + &texts::instructions(hunt))),
             _ => {
                 // Our own workbook only contains this hunt.
-                let full_workbook = Workbook::at(root.clone())?.on_learners_routes()?;
+                let full_workbook = Workbook::at(root.clone())?.on_learners_routes();
                 overview::print(&full_workbook, &full_workbook.labs)?;
             }
         }

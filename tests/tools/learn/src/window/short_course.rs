@@ -80,14 +80,13 @@ impl<'w> Window<'w> {
     /// removed our code, and returns whether it did. With a stale workbook, the learner would earn
     /// points for the wrong code.
     pub(super) fn reload_if_stale(&mut self, labs: &[Lab]) -> Result<bool, Error> {
-        let mut has_changed = false;
-        for lab in labs.iter().filter(|_| self.workbook.hunt.is_none()) {
+        let is_stale = |lab: &Lab| {
             // If we can't tell the route, the learner may be in the middle of an edit.
-            let route = self.workbook.learners_route(lab)?;
-            has_changed |= route.is_some_and(|route| {
+            self.workbook.learners_route(lab).is_some_and(|route| {
                 route != lab.route || short::lent(self.workbook, lab) != lab.lent
-            });
-        }
+            })
+        };
+        let has_changed = self.workbook.hunt.is_none() && labs.iter().any(is_stale);
         if has_changed {
             self.reload_workbook()?;
         }
@@ -99,7 +98,7 @@ impl<'w> Window<'w> {
     pub(super) fn reload_if_decided(&mut self) -> Result<bool, Error> {
         for name in &self.workbook.undecided {
             let lab = self.workbook.read_lab(name, Route::default())?;
-            if self.workbook.learners_route(&lab)?.is_some() {
+            if self.workbook.learners_route(&lab).is_some() {
                 self.reload_workbook()?;
                 return Ok(true);
             }
@@ -110,7 +109,7 @@ impl<'w> Window<'w> {
     fn reload_workbook(&mut self) -> Result<(), Error> {
         // A run in progress may still borrow the old workbook, so we never free one. This only
         // happens a few times in a session.
-        let workbook = short::view(Workbook::open()?.on_learners_routes()?)?;
+        let workbook = short::view(Workbook::open()?.on_learners_routes())?;
         self.workbook = Box::leak(Box::new(workbook));
         let progress = standing::load(self.workbook)?;
         (self.lab, self.stage) = standing::current(self.workbook, &progress)?;

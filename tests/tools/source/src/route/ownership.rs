@@ -2,7 +2,8 @@
 //! leave the other one alone.
 //!
 //! A file belongs to a route if that route's block in `lib.rs` leads to it, either in the learner's
-//! code or in the starter code. So does everything in the directory of its submodules.
+//! code or in the starter code. So does everything in the directory of its submodules. If the
+//! current route borrows one of the other's starter files, that file stays the other's.
 
 use super::{Route, block};
 use crate::modules::{self, LIBRARY, is_within};
@@ -25,22 +26,27 @@ pub struct Ownership {
 }
 
 impl Ownership {
-    pub fn new(yours: &Sources, starter: &Sources) -> Ownership {
+    pub fn new(yours: &Sources, starter: &Sources, current: Route) -> Ownership {
         let files_of = |route, sources| used_by(block::code(library(sources), route), sources);
         let shared_files = |sources| used_by(&block::shared_code(library(sources)), sources);
 
-        // Without the markers, a route's own modules are among the shared lines.
+        let others = files_of(current.other(), starter);
         let mut shared = shared_files(yours);
-        for route in Route::ALL {
-            if block::find(library(yours), route).is_none() {
-                let own = files_of(route, starter);
-                shared.retain(|path| !covers(&own, path));
-            }
+        shared.retain(|path| !covers(&others, path));
+        // Without the markers, the route's own modules are among the shared lines.
+        if block::find(library(yours), current).is_none() {
+            let own = files_of(current, starter);
+            shared.retain(|path| !covers(&own, path));
         }
 
+        let owned_by = |route| {
+            let mut files = &files_of(route, yours) | &files_of(route, starter);
+            files.retain(|path| route != current || !covers(&others, path));
+            files
+        };
         Ownership {
-            guided: &files_of(Route::Guided, yours) | &files_of(Route::Guided, starter),
-            whole: &files_of(Route::Whole, yours) | &files_of(Route::Whole, starter),
+            guided: owned_by(Route::Guided),
+            whole: owned_by(Route::Whole),
             shared: &shared | &shared_files(starter),
         }
     }
@@ -83,7 +89,7 @@ pub fn library(sources: &Sources) -> &str {
 }
 
 /// Returns the files that the compiler would look for if `code` were all of `lib.rs`.
-fn used_by(code: &str, sources: &Sources) -> BTreeSet<PathBuf> {
+pub fn used_by(code: &str, sources: &Sources) -> BTreeSet<PathBuf> {
     let mut sources = sources.clone();
     sources.insert(LIBRARY.into(), code.into());
     let inclusions = modules::inclusions(&sources).into_iter();
