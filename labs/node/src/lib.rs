@@ -21,6 +21,7 @@
 //! | send messages, set timers and respond to clients | [`Ctx`] |
 //! | read, write and sync files | [`DiskRef`] |
 //! | store a value, or a log of values | [`save()`], [`load`], [`append_record`], [`read_records`] |
+//! | turn a value into bytes, and back | [`encoding`] |
 //! | tell the time | [`LocalTime`], [`WallTime`] |
 //! | embed one node in another | [`Role`] |
 //! | simulate several types of nodes together | [`cast!`] |
@@ -34,6 +35,7 @@ mod contract;
 mod ctx;
 mod disk;
 pub mod driver;
+pub mod encoding;
 mod role;
 mod save;
 #[cfg(feature = "shell")]
@@ -48,7 +50,7 @@ pub use save::{Records, append_record, load, read_records, record, save};
 pub use time::{LocalTime, WallTime};
 
 // We only depend on these for their features. Without this line, cargo would call them unused.
-use {memchr as _, serde_core as _, thiserror as _};
+use {memchr as _, serde_core as _};
 
 /// Runs the borrow checker examples from the book's on-ramp as doc tests.
 #[cfg(doctest)]

@@ -33,11 +33,10 @@ pub fn assign(
 /// Encodes an assignment or a subscription as the bytes that our own members exchange. Provided
 /// code.
 pub fn encode(partitions: &[TopicPartition]) -> Bytes {
-    // Fails only for types that postcard cannot hold.
-    Bytes::new(postcard::to_stdvec(partitions).expect("partitions have a postcard encoding"))
+    Bytes::new(node::encoding::encode(partitions))
 }
 
 /// The reverse of [`encode`]. Returns an empty list if the bytes are something else. Provided code.
 pub fn decode(bytes: &Bytes) -> Vec<TopicPartition> {
-    postcard::from_bytes(bytes.as_bytes()).unwrap_or_default()
+    node::encoding::decode(bytes.as_bytes()).unwrap_or_default()
 }

@@ -9,6 +9,9 @@ use std::fmt;
 use std::ops::{Add, Sub};
 use std::sync::Arc;
 
+// Your own code may use this crate. Without this line, cargo would call it unused.
+use postcard as _;
+
 /// A term, Raft's logical clock (§5.1). Term 0 is the time before the first election.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
 pub struct Term(pub u64);
@@ -99,7 +102,7 @@ impl fmt::Debug for Command {
             shown
                 .iter()
                 .try_for_each(|b| write!(f, "{}", char::from(*b)))?;
-        } else if let Ok((write, [])) = postcard::take_from_bytes::<Write>(&self.0) {
+        } else if let Ok(write) = node::encoding::decode::<Write>(&self.0) {
             return fmt::Display::fmt(&write, f);
         } else {
             shown.iter().try_for_each(|b| write!(f, "{b:02x}"))?;

@@ -52,10 +52,22 @@ grade() { # FOLDER
   fi
 }
 
+# A student can hand in a lab without updating it. In 0.8.1, two labs' provided code was written for postcard 1.
+grade_as_submitted() { # LAB
+  local old
+  old=$(mktemp -d)
+  git archive 290120e1d17414ad22704d77d0a6737e1cd1fc71 "labs/$1" "solutions/$1/src" | tar -xm -C "$old"
+  cp -r "$old/solutions/$1/src" "$old/labs/$1/"
+  with_lab "$old/labs/$1" grade "$1" --stages 1
+  rm -rf "$old"
+  echo "ok      $1 from 0.8.1 earns all points of stage 1 without an update"
+}
+
 mapfile -t labs < <(basename --suffix .stages "$updated"/finished/*/*.stages | sort -u | sed -n "$1~$2p")
 [ ${#labs[@]} -gt 0 ] || fail "part $1 of $2 has no lab"
 for lab in "${labs[@]}"; do
   [ "$lab" != lock ] || with_lab "$updated/half-finished/lock" test lock 1
+  case $lab in raft | message-log) grade_as_submitted "$lab" ;; esac
   for folder in "$updated"/finished/*/"$lab"; do
     grade "$folder"
   done

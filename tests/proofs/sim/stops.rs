@@ -98,7 +98,7 @@ fn a_node_stops_at_a_file_that_was_damaged_while_it_was_down() {
             w.restart(SERVER);
             let said = w.stopped(SERVER).unwrap_or_default();
             w.expect(
-                said.contains("left over after the value in file \"sum\""),
+                said.contains("file \"sum\", because 1 bytes are left over after the value"),
                 said,
             );
             w.damage(SERVER, "sum", |bytes| bytes.truncate(good.len()));

@@ -3,6 +3,7 @@
 
 use crate::check::Violation;
 use crate::report::truncate;
+use node::encoding::{Error, decode, encode_into};
 use node::{Addr, Data, MAX_MESSAGE_BYTES};
 use std::fmt::Debug;
 
@@ -17,10 +18,7 @@ pub(crate) fn round_trip<M: Data>(
     bytes: &mut Vec<u8>,
 ) -> Result<M, Violation> {
     bytes.clear();
-    let decoded = postcard::to_extend(msg, std::mem::take(bytes)).and_then(|encoded| {
-        *bytes = encoded;
-        postcard::take_from_bytes::<M>(bytes).map(|(received, rest)| (received, rest.len()))
-    });
+    let decoded = encode_into(msg, bytes).and_then(|()| decode::<M>(bytes));
 
     let problem = match decoded {
         Ok(_) if bytes.len() > MAX_MESSAGE_BYTES => format!(
@@ -28,9 +26,9 @@ pub(crate) fn round_trip<M: Data>(
              it in parts",
             bytes.len()
         ),
-        Ok((received, 0)) if received == *msg => return Ok(received),
-        Ok((received, 0)) => format!("but its bytes decode to {}", describe(&received)),
-        Ok((_, leftover)) => {
+        Ok(received) if received == *msg => return Ok(received),
+        Ok(received) => format!("but its bytes decode to {}", describe(&received)),
+        Err(Error::Remainder(leftover)) => {
             format!("but decoding it leaves {leftover} bytes over, which a real server rejects")
         }
         Err(err) => format!(

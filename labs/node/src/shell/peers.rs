@@ -19,7 +19,7 @@ mod outgoing;
 pub(super) use incoming::accept;
 
 use super::{ClusterNumber, ShellConfig};
-use crate::{Addr, Data};
+use crate::{Addr, Data, encoding};
 use outgoing::Link;
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -142,9 +142,10 @@ impl Peers {
     }
 }
 
-fn encode_frame(msg: &impl Data) -> postcard::Result<Vec<u8>> {
+fn encode_frame(msg: &impl Data) -> Result<Vec<u8>, encoding::Error> {
     const PREFIX_LEN: usize = size_of::<u32>();
-    let mut frame = postcard::to_extend(msg, vec![0; PREFIX_LEN])?;
+    let mut frame = vec![0; PREFIX_LEN];
+    encoding::encode_into(msg, &mut frame)?;
     let body_len = (frame.len() - PREFIX_LEN) as u32;
     frame[..PREFIX_LEN].copy_from_slice(&body_len.to_le_bytes());
     Ok(frame)

@@ -67,7 +67,7 @@ pub struct Envelope {
 /// Encodes envelopes as one log entry.
 pub fn encode(envelopes: &[Envelope]) -> Vec<u8> {
     // postcard only fails on types that it doesn't support.
-    postcard::to_stdvec(envelopes).expect("commands have a postcard encoding")
+    postcard::to_vec(envelopes).expect("commands have a postcard encoding")
 }
 
 /// Decodes a log entry, or returns `None` if [`encode`] didn't write it.

@@ -188,7 +188,7 @@ pub fn check(data: &Path, stage: Stage) -> Result<(), ShellError> {
     let open_error = |reason: String| ShellError::Open(path.clone(), reason);
     let (is_readable, needed_stage) = match fs::read(&path) {
         Ok(bytes) => {
-            let samples: Vec<Sample> = postcard::from_bytes(&bytes)
+            let (samples, _) = node::encoding::decode_prefix::<Vec<Sample>>(&bytes)
                 .map_err(|err| open_error(format!("the file is damaged ({err})")))?;
             let latest = samples.iter().map(|sample| sample.stage).max();
             (samples.iter().all(Sample::is_readable), latest)

@@ -10,6 +10,9 @@ use crate::sequence_gaps::record;
 use node::{Ctx, Node};
 use serde::{Deserialize, Serialize};
 
+// Your own code may use this crate. Without this line, cargo would call it unused.
+use postcard as _;
+
 /// What a log knows about a segment that is no longer appended to. The server stores the summary
 /// next to the segment, because the segment takes much longer to read. The simulator's brokers
 /// don't use summaries.
@@ -35,7 +38,7 @@ impl Summary {
     }
     /// The contents of the summary file. It's a batch with one record, so that it has a checksum.
     pub fn to_batch(&self) -> Batch {
-        let value = postcard::to_stdvec(self).expect("a summary has a postcard encoding");
+        let value = node::encoding::encode(self);
         Batch::of(&[Record {
             value: Some(Bytes::new(value)),
             ..Record::of("")
@@ -47,7 +50,7 @@ impl Summary {
             return None;
         };
         let value = batch.records()?.pop()?.value?;
-        postcard::from_bytes(value.as_bytes()).ok()
+        node::encoding::decode(value.as_bytes()).ok()
     }
     /// The stored summary of a segment, if it describes exactly this segment.
     pub(super) fn of<N: Node>(cx: &mut Ctx<'_, N>, segment: &Segment) -> Option<Summary> {

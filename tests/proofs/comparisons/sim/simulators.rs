@@ -153,7 +153,7 @@ impl Host {
         }
         for effect in self.out.effects.drain(..) {
             if let Effect::Send { to, msg } = effect {
-                let bytes = postcard::to_stdvec(&msg).map_err(std::io::Error::other)?;
+                let bytes = postcard::to_vec(&msg).map_err(std::io::Error::other)?;
                 socket.send_to(&bytes, self.sockets[to.0 as usize]).await?;
             }
         }

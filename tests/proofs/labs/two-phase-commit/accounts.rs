@@ -9,6 +9,6 @@ fn accounts_equal_their_stored_copy() {
     let [account, _] = accounts(A);
     let mut live = Accounts::new(&[(account.clone(), START)]);
     live.commit(&account, Some(90), tx(1));
-    let bytes = postcard::to_allocvec(&live).expect("accounts can be stored");
+    let bytes = postcard::to_vec(&live).expect("accounts can be stored");
     assert_eq!(postcard::from_bytes(&bytes), Ok(live));
 }

@@ -3,7 +3,7 @@
 
 use super::{ACK, BATCH_BYTES, MAGIC, STATUS, TICK, read_status};
 use crate::shell::{ClusterNumber, Shell};
-use crate::{Addr, Node};
+use crate::{Addr, Node, encoding};
 use std::cell::Cell;
 use std::io;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader};
@@ -150,7 +150,7 @@ impl<N: Node> Incoming<N> {
             self.has_read.set(true);
         }
 
-        let Ok((msg, [])) = postcard::take_from_bytes(body) else {
+        let Ok(msg) = encoding::decode(body) else {
             let wanted = std::any::type_name::<N::Msg>();
             eprintln!("rejected a message from {from}: postcard can't read it as a `{wanted}`");
             return Err(io::ErrorKind::InvalidData.into());

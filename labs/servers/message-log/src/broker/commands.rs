@@ -371,7 +371,7 @@ fn next_life(now_micros: u64, last_life: u64) -> u64 {
 }
 
 fn encode(value: &impl serde::Serialize) -> Vec<u8> {
-    postcard::to_stdvec(value).expect("commands and the state have a postcard encoding")
+    postcard::to_vec(value).expect("commands and the state have a postcard encoding")
 }
 
 /// Decodes an envelope or a snapshot.

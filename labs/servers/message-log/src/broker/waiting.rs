@@ -77,7 +77,7 @@ impl CommandQueue {
 
 /// Returns roughly how many bytes a command takes up.
 pub(super) fn estimated_size(command: &Command) -> usize {
-    COMMAND_OVERHEAD_BYTES + postcard::experimental::serialized_size(command).unwrap_or(0)
+    COMMAND_OVERHEAD_BYTES + postcard::serialized_size(command).unwrap_or(0)
 }
 
 #[cfg(test)]

@@ -104,11 +104,10 @@ impl Store {
         };
 
         // postcard only fails on types that it doesn't support.
-        let mut image = postcard::to_extend(&body, vec![0; HEADER_LEN])
-            .expect("the store's body has a postcard encoding");
+        let mut image = vec![0; HEADER_LEN];
+        postcard::to_extend(&body, &mut image).expect("the store's body has a postcard encoding");
         if !self.alarms.is_empty() {
-            image =
-                postcard::to_extend(&self.alarms, image).expect("alarms have a postcard encoding");
+            postcard::to_extend(&self.alarms, &mut image).expect("alarms have a postcard encoding");
         }
 
         let len = (image.len() - HEADER_LEN) as u64;

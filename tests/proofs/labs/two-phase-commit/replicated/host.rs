@@ -236,7 +236,7 @@ impl Host {
     }
 
     fn propose(&mut self, cx: &mut Ctx<'_, Machine>, write: &Write) {
-        let bytes = postcard::to_stdvec(write).expect("a write has a postcard encoding");
+        let bytes = postcard::to_vec(write).expect("a write has a postcard encoding");
         let propose = dist_raft::Op::Propose(bytes.into());
         self.raft(cx, |raft, cx| raft.on_op(cx, PROPOSE, propose));
     }

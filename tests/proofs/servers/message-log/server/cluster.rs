@@ -78,7 +78,7 @@ impl Brokers {
     fn set_term(&self, index: usize, term: u64) {
         let raft = self.folder.path().join(format!("{}/cluster/raft", index + 1));
         fs::create_dir_all(&raft).unwrap();
-        let vote = postcard::to_stdvec(&(Term(term), None::<Addr>)).unwrap();
+        let vote = postcard::to_vec(&(Term(term), None::<Addr>)).unwrap();
         fs::write(raft.join("vote"), vote).unwrap();
     }
 

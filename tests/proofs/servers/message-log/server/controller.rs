@@ -32,7 +32,7 @@ pub fn founding_log() -> Vec<Entry> {
     let commands = [Command::Register(registration), Command::Identify(77)];
     let payloads = (0..).zip(commands).map(|(number, command)| {
         let envelope = Envelope { from: Addr(1), life: 77, number, commands: vec![command] };
-        Payload::Command(postcard::to_stdvec(&envelope).unwrap().into())
+        Payload::Command(postcard::to_vec(&envelope).unwrap().into())
     });
     payloads.map(|payload| Entry { term: Term(1), payload }).collect()
 }

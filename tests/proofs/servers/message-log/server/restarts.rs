@@ -204,13 +204,13 @@ fn a_clock_that_was_set_back_deletes_no_topic() {
     // In this image of the state, the broker has registered in the year 2255.
     let (life, mut state) = (9_000_000_000_000_000, State::default());
     state.members.insert(Addr(1), Member { life, number: 0, alive: true, place: Place::default() });
-    let image = postcard::to_stdvec(&state).unwrap().into();
+    let image = postcard::to_vec(&state).unwrap().into();
     let membership = Membership::of([Addr(1)]);
     let snapshot = Snapshot { index: Index(1), term: Term(0), membership, image };
     let folder = Folder::new("clock");
     let raft = folder.path().join("cluster/raft");
     fs::create_dir_all(&raft).unwrap();
-    fs::write(raft.join("snapshot"), postcard::to_stdvec(&Some(snapshot)).unwrap()).unwrap();
+    fs::write(raft.join("snapshot"), postcard::to_vec(&Some(snapshot)).unwrap()).unwrap();
     with_server(Some(folder.path()), async |server| {
         let mut client = Client::new(&server);
         assert_eq!(create(&mut client, 1, &[]).await, 0);

@@ -56,7 +56,7 @@ fn erase_the_members(file: &mut Vec<u8>) {
         membership,
         ..stored
     });
-    *file = postcard::to_stdvec(&erased).expect("a snapshot has an encoding");
+    *file = postcard::to_vec(&erased).expect("a snapshot has an encoding");
 }
 
 #[test]

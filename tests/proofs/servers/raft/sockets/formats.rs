@@ -36,7 +36,7 @@ fn change_format(data: &Path, name: &str, change: fn(Vec<u8>) -> Vec<u8>) {
         let log = sample.files.remove("log").expect("is there");
         sample.files.insert(name.into(), change(log));
     }
-    fs::write(path, postcard::to_stdvec(&samples).expect("encodes")).expect("is written");
+    fs::write(path, postcard::to_vec(&samples).expect("encodes")).expect("is written");
 }
 
 fn contents(data: &Path) -> BTreeMap<PathBuf, Vec<u8>> {

@@ -195,7 +195,7 @@ fn a_member_whose_number_was_never_committed_takes_the_one_that_was() {
 pub fn set_term(config: &NetConfig, term: u64) {
     let raft = config.data.as_ref().expect("has a directory").join("raft");
     fs::create_dir_all(&raft).expect("is made");
-    let vote = postcard::to_stdvec(&(Term(term), None::<Addr>)).expect("has an encoding");
+    let vote = postcard::to_vec(&(Term(term), None::<Addr>)).expect("has an encoding");
     fs::write(raft.join("vote"), vote).expect("is written");
     if raft.join("started").exists() {
         fs::remove_file(raft.join("started")).expect("is removed");

@@ -90,7 +90,7 @@ impl LearnerFiles {
         let mut others = Files::new();
         for (path, bytes) in read_files(dir, &["src", "tests", "README.md"])? {
             match String::from_utf8(bytes) {
-                Ok(text) if path.starts_with("src") => _ = sources.insert(path, text),
+                Ok(text) if path.starts_with("src") => _ = sources.insert(path, migrate(&text)),
                 Ok(text) => _ = others.insert(path, text.into()),
                 Err(error) => _ = others.insert(path, error.into_bytes()),
             }
@@ -140,6 +140,13 @@ fn manifest_dir_edits(sources: &Sources, code_dir: &str) -> Vec<Edit> {
         }
     }
     edits
+}
+
+/// Adapts a source file from release 0.8.1 or earlier, whose provided code calls a function that
+/// postcard 2 renamed. `update` replaces that code, but never sees a submission, a backup or a
+/// hunt, and skips a lab that it can't merge.
+fn migrate(source: &str) -> String {
+    source.replace("postcard::to_stdvec(", "postcard::to_vec(")
 }
 
 /// Returns the files that change when we restore the [derived traits](own_traits).
