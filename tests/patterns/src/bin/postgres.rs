@@ -109,7 +109,7 @@ impl Database {
         let Some(row) = row else {
             bail!(
                 "a failover may have lost the decision on {id}. Stop every running copy of this \
-                 program, and find out whether a database has committed its part. Then insert \
+                 program, and find out whether a database has its part committed now. Then insert \
                  the ID into six_patterns.decisions, with true if one has and false if none has"
             );
         };
