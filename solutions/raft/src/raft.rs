@@ -264,8 +264,8 @@ impl Raft {
             return;
         }
         let cfg = cx.cfg();
-        // After a pause of the process, the timer can fire although a message of the leader has just
-        // arrived. The leader's lease relies on it that this server starts no election then.
+        // A leader's message restarts the timer, so this is only true if task 1.2's timeout is too
+        // short. Starting an election then would break the promise that a lease relies on.
         let heard = (cfg.pre_vote || cfg.check_quorum) && self.hears_leader(cx);
         if heard || self.is_only_a_learner(cx.me()) || !self.may_stand(cx.me()) {
             self.reset_election_timer(cx);
