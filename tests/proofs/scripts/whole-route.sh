@@ -29,13 +29,17 @@ if [ "$what" = lint ]; then
   done
 else
   switch_on "$what"
-  # The lab's other proofs are about the code that the guided route provides.
+  # Most of the lab's other proofs are about the code that the guided route provides.
   cat >"tests/proofs/labs/$what/main.rs" <<RUST
-//! Only the test with everything on.
+//! Only the tests that apply to both routes.
 mod everything;
 #[path = "../../../graded/$what/explore.rs"]
 mod explore;
 use explore::support;
 RUST
+  if [ "$what" = raft ]; then
+    echo 'mod first_boot;' >>tests/proofs/labs/raft/main.rs
+    cargo test --locked --profile dev --config profile.dev.package.lab-proofs.opt-level=1 --package lab-proofs --test raft first_boot::
+  fi
   bash tests/proofs/scripts/everything.sh "$what" "${2:?give the number of runs}"
 fi

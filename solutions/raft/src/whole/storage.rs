@@ -78,8 +78,9 @@ impl Raft {
 
         let initial_log = &cx.cfg().initial_log;
         if self.term == Term(0) && !initial_log.is_empty() {
-            for entry in initial_log {
-                self.log.put(self.log.last_index().next(), entry.clone());
+            // The journal may already have these entries, if we crashed before we saved the term.
+            for (index, entry) in (1..).zip(initial_log) {
+                self.log.put(Index(index), entry.clone());
             }
             self.save_entries(cx, Index(1));
             self.set_vote(cx, self.log.last_term(), None);

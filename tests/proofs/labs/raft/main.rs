@@ -3,6 +3,7 @@
 mod everything;
 #[path = "../../../graded/raft/explore.rs"]
 mod explore;
+mod first_boot;
 mod given;
 mod joining;
 
