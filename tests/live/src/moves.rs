@@ -180,11 +180,8 @@ pub fn parse(texts: &[String]) -> Result<Vec<Move>, String> {
     }
     let moves = texts.iter().map(|text| text.parse());
     let moves: Vec<Move> = moves.collect::<Result<_, _>>()?;
-    match moves.windows(2).find(|pair| pair[0].at > pair[1].at) {
-        Some(pair) => Err(format!(
-            "The move `{}` must come before `{}`.",
-            pair[1], pair[0]
-        )),
+    match moves.array_windows().find(|[a, b]| a.at > b.at) {
+        Some([a, b]) => Err(format!("The move `{b}` must come before `{a}`.")),
         None => Ok(moves),
     }
 }

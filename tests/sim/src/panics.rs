@@ -41,7 +41,7 @@ impl Panic {
     /// Returns the name of the task if the panic came from a `todo!`.
     pub fn todo(&self) -> Option<&str> {
         let text = self.message.strip_prefix(TODO_PREFIX)?;
-        Some(text.strip_prefix(": ").unwrap_or(text))
+        Some(text.trim_prefix(": "))
     }
 
     /// Returns whether the simulator has broken one of its own rules.
@@ -283,7 +283,7 @@ pub(crate) fn normalize_location(location: String) -> String {
         .and_then(|(_, rest)| rest.split_once('/'));
     match location.rsplit_once("../").or(in_copy) {
         Some((_, rest)) => rest.to_string(),
-        None => location.strip_prefix(root).unwrap_or(&location).to_string(),
+        None => location.trim_prefix(root).to_string(),
     }
 }
 

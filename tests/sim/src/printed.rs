@@ -89,5 +89,5 @@ fn take(mut file: &File, start: u64, max_bytes: u64) -> io::Result<String> {
         file.set_len(start)?;
         file.seek(SeekFrom::Start(start))?;
     }
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+    Ok(String::from_utf8_lossy_owned(bytes))
 }

@@ -268,9 +268,7 @@ impl<N: Node> Script<N> {
     /// Returns all responses to operation `id` so far.
     pub fn answers(&self, id: OpId) -> Vec<&N::Ret> {
         let call = self.world.calls().get(id.number() as usize);
-        call.map_or_else(Vec::new, |call| {
-            call.rets.iter().map(|ret| &ret.value).collect()
-        })
+        call.map_or_default(|call| call.rets.iter().map(|ret| &ret.value).collect())
     }
 
     /// Runs the simulation for `time`. A message that takes longer stays in flight, and never

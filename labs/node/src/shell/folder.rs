@@ -106,7 +106,7 @@ fn sync_windows_directory(path: &Path) -> io::Result<()> {
 
 /// Returns the name that the node uses for `path`, with `/` as the separator on every system.
 fn file_name(data_dir: &Path, path: &Path) -> String {
-    let relative = path.strip_prefix(data_dir).unwrap_or(path);
+    let relative = path.trim_prefix(data_dir);
     relative.to_string_lossy().replace(MAIN_SEPARATOR, "/")
 }
 

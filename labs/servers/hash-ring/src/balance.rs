@@ -66,7 +66,7 @@ fn parse_options(options: &mut Options) -> Result<Arguments, BadOptions> {
                 if url.starts_with("https:") {
                     return Err("--registry: https is not supported".into());
                 }
-                let address = url.strip_prefix("http://").unwrap_or(&url);
+                let address = url.trim_prefix("http://");
                 config.registry.address = address.trim_end_matches('/').into();
             }
             "--token-file" => {

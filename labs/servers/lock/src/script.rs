@@ -239,6 +239,6 @@ fn first_line(err: &mlua::Error) -> String {
         mlua::Error::RuntimeError(text) => text.clone(),
         err => err.to_string(),
     };
-    let text = text.strip_prefix("syntax error: ").unwrap_or(&text);
+    let text = text.trim_prefix("syntax error: ");
     text.lines().next().unwrap_or_default().to_string()
 }

@@ -193,9 +193,7 @@ impl RequestCtx {
     }
 
     fn check_shape(&self, shape: &str) -> ApiResult<()> {
-        shape::matches(shape, &self.body)
-            .then_some(())
-            .ok_or(Unanswerable)
+        shape::matches(shape, &self.body).ok_or(Unanswerable)
     }
 
     /// Decodes the body. Call [`Self::check_shape`] first.

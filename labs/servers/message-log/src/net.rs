@@ -112,7 +112,7 @@ impl NetConfig {
         // partitions have to be small enough to arrive by then.
         replica.fetch_bytes = 128 << 10;
         // The broker sends heartbeats on behalf of all its replicas.
-        replica.heartbeat = Duration::from_secs(3600);
+        replica.heartbeat = Duration::from_hours(1);
         replica.intact = self.data.as_deref().is_some_and(is_intact);
         replica
     }

@@ -208,9 +208,9 @@ fn sentence_ending(text: &str, otherwise: &str) -> String {
 
 fn capitalize(name: &str) -> String {
     let mut chars = name.chars();
-    chars.next().map_or_else(String::new, |first| {
-        first.to_uppercase().chain(chars).collect()
-    })
+    chars
+        .next()
+        .map_or_default(|first| first.to_uppercase().chain(chars).collect())
 }
 
 /// Converts a value's `Debug` text to plain words. For example, `AddVoter(n4)` becomes

@@ -178,8 +178,8 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
                 .filter_map(|value| self.writer(key, value))
                 .map(|writer| writer.txn)
                 .collect();
-            for pair in writers.windows(2) {
-                graph.add(pair[0], pair[1], Edge::Ww);
+            for &[earlier, later] in writers.array_windows() {
+                graph.add(earlier, later, Edge::Ww);
             }
             for &later in unseen.get(key).into_iter().flatten() {
                 if let Some(&last) = writers.last() {

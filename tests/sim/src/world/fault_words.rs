@@ -64,7 +64,7 @@ impl Lines {
         since: Option<usize>,
     ) -> &mut InjectedFault {
         let events = since.unwrap_or(self.len())..self.len();
-        self.faults.push(InjectedFault {
+        self.faults.push_mut(InjectedFault {
             key,
             extra_keys: Vec::new(),
             time,
@@ -72,8 +72,7 @@ impl Lines {
             cut: Cut::infer(key, self.events(events.start)),
             events,
             follow_up: None,
-        });
-        self.faults.last_mut().expect("it was just added")
+        })
     }
 
     /// Marks the first crash from index `first` on as a planned shutdown.

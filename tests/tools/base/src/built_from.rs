@@ -7,7 +7,7 @@
 use crate::error::Error;
 use crate::stamp;
 use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::fs::{self, FileTimes};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -23,10 +23,7 @@ pub fn touch_missed(dir: &Path) -> Result<(), Error> {
     for (record, _, last_build) in stamp::below(vec![dir.join(RECORDS_DIR)]) {
         for path in BuiltFrom(record).changed().unwrap_or_default() {
             if path.is_file() && modified(&path) <= last_build {
-                File::options()
-                    .append(true)
-                    .open(&path)
-                    .and_then(|file| file.set_modified(SystemTime::now()))
+                fs::set_times(&path, FileTimes::new().set_modified(SystemTime::now()))
                     .map_err(Error::file("set the time of", &path))?;
             }
         }

@@ -43,7 +43,7 @@ pub fn build(book: &Path, out: &Path) -> Result<(), String> {
             Ok(Some(html)) => fs::write(&page, html).map_err(file_error(&page))?,
             Ok(None) => {}
             Err(error) => {
-                let name = page.strip_prefix(out).unwrap_or(&page).display();
+                let name = page.trim_prefix(out).display();
                 errors.push(format!("{name}: {error}"));
             }
         }
@@ -145,7 +145,7 @@ if (location.protocol !== "file:") history.replaceState(null, "",
 fn write_index_pages(book: &Path, out: &Path) -> Result<(), String> {
     for page in find_files(out, "html")? {
         let index = page.with_file_name("index.html");
-        let relative = index.strip_prefix(out).unwrap_or(&index);
+        let relative = index.trim_prefix(out);
         let source = book.join("src").join(relative).with_extension("md");
         // The book's own index is its first chapter.
         let is_taken = relative == Path::new("index.html") || source.exists();

@@ -127,7 +127,7 @@ fn try_to_catch(
     let kind = mutant.test_kind(&test.name).map_or("test", kind_label);
     let events = test
         .events
-        .map_or_else(String::new, |count| format!("; {count} events"));
+        .map_or_default(|count| format!("; {count} events"));
     Ok(Outcome::pass(format!(
         "caught by {} ({kind}, {}{rate}{events})",
         test.name, test.invariant

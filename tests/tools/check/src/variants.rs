@@ -69,8 +69,8 @@ pub fn check_solution(
 
     let failed = not_passed(results.iter().flat_map(StageResult::all));
     let message = if failed.is_empty() {
-        let up_to = last_stage.map_or_else(String::new, |last| format!(" up to {last}"));
-        let over = seeds.map_or_else(String::new, |n| format!(", over {n} seeds per random test"));
+        let up_to = last_stage.map_or_default(|last| format!(" up to {last}"));
+        let over = seeds.map_or_default(|n| format!(", over {n} seeds per random test"));
         format!("{id}: another correct solution passes every stage{up_to}{over}")
     } else {
         format!("{id}: a correct solution fails: {}", summarize(&failed))

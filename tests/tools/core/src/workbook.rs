@@ -242,7 +242,7 @@ impl Workbook {
 
     /// Formats `path` for a message: relative to the root, with forward slashes.
     pub fn display_path(&self, path: &Path) -> String {
-        lab_base::portable::slashed(path.strip_prefix(&self.root).unwrap_or(path))
+        lab_base::portable::slashed(path.trim_prefix(&self.root))
     }
 
     /// Fails with advice if the lab's `lib.rs` is missing. Cargo's own error doesn't say how to

@@ -53,7 +53,7 @@ fn extract_signature(lines: &[&str]) -> String {
     let indent = indentation(lines[0]);
     let mut text = String::new();
     for line in lines {
-        let line = line.strip_prefix(indent).unwrap_or(line);
+        let line = line.trim_prefix(indent);
         let head = line.split('{').next().unwrap_or(line).trim_end_matches(';');
         text += &format!("{head}\n");
         // A `{` or a final `;` ends the signature.

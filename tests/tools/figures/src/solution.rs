@@ -76,7 +76,7 @@ fn without_indent<'l>(declaration: &[&'l str]) -> Vec<&'l str> {
     let indent = indentation(declaration[0]);
     declaration
         .iter()
-        .map(|line| line.strip_prefix(indent).unwrap_or(line))
+        .map(|line| line.trim_prefix(indent))
         .collect()
 }
 

@@ -60,7 +60,7 @@ fn read_tools(root: &Path) -> Result<Vec<(PathBuf, Vec<u8>)>, Error> {
     let mut files = Vec::new();
     for (path, _, _) in stamp::below(TOOL_SOURCES.map(|name| root.join(name)).into()) {
         let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
-        files.push((path.strip_prefix(root).unwrap_or(&path).into(), bytes));
+        files.push((path.trim_prefix(root).into(), bytes));
     }
     Ok(files)
 }

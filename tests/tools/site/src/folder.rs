@@ -60,11 +60,7 @@ impl SiteDir {
             // Errors are expected: the user may have deleted the file, or a directory may not be
             // empty.
             let _ = fs::remove_file(self.path.join(file));
-            for dir in file
-                .ancestors()
-                .skip(1)
-                .filter(|dir| !dir.as_os_str().is_empty())
-            {
+            for dir in file.ancestors().skip(1).filter(|dir| !dir.is_empty()) {
                 let _ = fs::remove_dir(self.path.join(dir));
             }
         }

@@ -36,7 +36,7 @@ fn to_duration(nanos: u128) -> Duration {
 /// Returns `None` if `text` is malformed, negative, more than [`MAX_NANOS`], or has too many
 /// digits.
 fn parse_nanos(text: &str) -> Option<u128> {
-    let mut rest = text.strip_prefix('+').unwrap_or(text);
+    let mut rest = text.trim_prefix('+');
     if rest == "0" {
         return Some(0);
     }

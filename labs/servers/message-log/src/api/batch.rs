@@ -17,7 +17,7 @@ const MAX_BATCH_BYTES: usize = 16 << 20;
 const MAX_DECOMPRESSED_BYTES: usize = 64 << 20;
 /// How far in the future a record's timestamp may be (Kafka's `message.timestamp.after.max.ms`). A
 /// later one would hold up retention.
-const MAX_TIMESTAMP_AHEAD: Duration = Duration::from_secs(60 * 60);
+const MAX_TIMESTAMP_AHEAD: Duration = Duration::from_hours(1);
 
 // The positions of the header's fields.
 const MAGIC: usize = 16;

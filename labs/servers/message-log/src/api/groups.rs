@@ -20,7 +20,7 @@ use kafka_protocol::protocol::StrBytes;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-const MAX_SESSION_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+const MAX_SESSION_TIMEOUT: Duration = Duration::from_mins(30);
 
 /// Handles JoinGroup. If the join starts a rebalance, the response waits for the other members.
 pub async fn join(cx: &RequestCtx, request: JoinGroupRequest) -> ApiResult<JoinGroupResponse> {

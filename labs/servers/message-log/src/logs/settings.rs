@@ -15,7 +15,7 @@ const SEGMENTS_PER_RETENTION: u32 = 4;
 const MIN_DERIVED_SEGMENT_BYTES: u64 = 64 << 10;
 
 /// How long we remember a producer that has stopped writing (Kafka's `producer.id.expiration.ms`).
-pub(super) const PRODUCER_EXPIRY: Duration = Duration::from_secs(24 * 60 * 60);
+pub(super) const PRODUCER_EXPIRY: Duration = Duration::from_hours(24);
 
 /// Everything from the cluster state that a broker needs to serve one partition.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]

@@ -130,9 +130,7 @@ impl Writer {
         self.bytes.resize(end.next_multiple_of(PAGE_LEN), 0);
         self.write_page(id, kind, items.len() as u16, &elements);
         Item {
-            key: items
-                .first()
-                .map_or_else(Vec::new, |first| first.key.clone()),
+            key: items.first().map_or_default(|first| first.key.clone()),
             value: Vec::new(),
             flags_or_child: id,
         }

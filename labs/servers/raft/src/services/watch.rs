@@ -454,7 +454,7 @@ impl WatchStream {
 
     async fn send(&self, response: pb::WatchResponse) -> Result<(), StreamClosed> {
         let is_queued = respond(&self.responses, response).await;
-        is_queued.then_some(()).ok_or(StreamClosed)
+        is_queued.ok_or(StreamClosed)
     }
 
     async fn fail<T>(&self, err: EtcdError) -> Result<T, StreamClosed> {

@@ -53,7 +53,7 @@ const VOTE_TIMEOUT: Duration = Duration::from_secs(90);
 /// How long a transaction that was started in advance may wait for a session. The coordinator
 /// aborts a transaction after 25 hours (1,000 times [`VOTE_TIMEOUT`]), and a session should get
 /// nearly all of that time.
-const MAX_SPARE_AGE: Duration = Duration::from_secs(60 * 60);
+const MAX_SPARE_AGE: Duration = Duration::from_hours(1);
 /// How often we resend a commit that a participant hasn't acknowledged.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// How often each database is searched for transactions that a crash left behind.

@@ -20,7 +20,7 @@ impl NodeSet {
     /// Encodes a set of at most one node for use in a key: 0 if it's empty, and otherwise the
     /// node's index plus 1.
     pub(super) fn code(self) -> u32 {
-        u64::BITS - self.0.leading_zeros()
+        self.0.bit_width()
     }
 
     pub(super) fn from_code(code: u32) -> NodeSet {
@@ -42,7 +42,7 @@ impl NodeSet {
 
     /// Iterates over the nodes in ascending order.
     pub(super) fn iter(self) -> impl Iterator<Item = usize> {
-        let end = NodeSet::CAPACITY - self.0.leading_zeros() as usize;
+        let end = self.0.bit_width() as usize;
         (0..end).filter(move |node| self.contains(*node))
     }
 

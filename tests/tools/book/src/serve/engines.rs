@@ -196,7 +196,7 @@ impl Engine {
         let stderr = thread::spawn(move || {
             let mut text = Vec::new();
             let _ = stderr.read_to_end(&mut text);
-            String::from_utf8_lossy(&text).into_owned()
+            String::from_utf8_lossy_owned(text)
         });
         Ok(Engine {
             child,

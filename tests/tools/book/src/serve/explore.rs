@@ -30,7 +30,7 @@ pub fn respond(request: &Request, site: &Site) -> Option<Response> {
             if let Some(script) = find_script(path) {
                 return Some(Response::new(200, SCRIPT, script));
             }
-            let lab = path.strip_prefix("/explore-")?.strip_suffix(".html")?;
+            let lab = path.strip_circumfix("/explore-", ".html")?;
             is_lab_name(lab).then(|| render_page(lab, site))
         }
         ("POST", path) => {

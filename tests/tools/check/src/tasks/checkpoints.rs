@@ -89,10 +89,10 @@ fn time_problem(chapter: &str, mut stretches: Vec<f64>) -> Option<String> {
 fn parse_minutes(text: &str) -> f64 {
     let words: Vec<&str> = text.split_whitespace().collect();
     words
-        .windows(2)
-        .map(|pair| match pair[0].parse::<f64>() {
-            Ok(hours) if pair[1].starts_with("hour") => hours * 60.0,
-            Ok(minutes) if pair[1].starts_with("minute") => minutes,
+        .array_windows()
+        .map(|[number, unit]| match number.parse::<f64>() {
+            Ok(hours) if unit.starts_with("hour") => hours * 60.0,
+            Ok(minutes) if unit.starts_with("minute") => minutes,
             _ => 0.0,
         })
         .sum()

@@ -194,7 +194,7 @@ pub fn read_files(dir: &Path, paths: &[&str]) -> Result<Files, String> {
                 continue;
             }
             match read_regular_file(path) {
-                Ok(bytes) => _ = files.insert(path.strip_prefix(dir).unwrap_or(path).into(), bytes),
+                Ok(bytes) => _ = files.insert(path.trim_prefix(dir).into(), bytes),
                 Err(problem) if path.extension().is_some_and(|extension| extension == "rs") => {
                     return Err(format!("{} {problem}", path.display()));
                 }

@@ -87,5 +87,5 @@ fn read_capped(path: &Path, max_bytes: u64) -> String {
         // If reading fails, we make do with what we have.
         let _ = file.take(max_bytes).read_to_end(&mut bytes);
     }
-    String::from_utf8_lossy(&bytes).into_owned()
+    String::from_utf8_lossy_owned(bytes)
 }

@@ -263,7 +263,7 @@ fn format_row(test: &TestResult, color: Color, label: &str, width: usize, note: 
 /// Returns the note next to a test's name, such as the location of its failure. It may be empty.
 fn side_note(test: &TestResult) -> String {
     match (test.verdict, &test.location) {
-        (Verdict::Passed, _) => test.runs.map_or_else(String::new, |runs| {
+        (Verdict::Passed, _) => test.runs.map_or_default(|runs| {
             format!("no failure found in {}", style::count(runs as usize, "run"))
         }),
         (Verdict::Todo, _) => test.message.clone(),

@@ -106,7 +106,7 @@ fn judge_record(record: &Record, code: i32) -> (Verdict, String) {
 }
 
 fn timeout_message(seconds: f64) -> String {
-    let load_hint = process::overload().map_or_else(String::new, |load| {
+    let load_hint = process::overload().map_or_default(|load| {
         format!(
             ". Or maybe {} ({load}), so try again when it's idle",
             machine::BUSY

@@ -318,7 +318,7 @@ fn learner_lines(body: &str, reference: &Sources, task: &str) -> Vec<String> {
     inside
         .map(|line| line.split(MARK).next().unwrap_or_default())
         .filter(|line| !line.is_empty() && !ours.contains(line))
-        .map(|line| format!("// {}", line.strip_prefix("// ").unwrap_or(line)))
+        .map(|line| format!("// {}", line.trim_prefix("// ")))
         .collect()
 }
 

@@ -76,11 +76,11 @@ fn owner(head: &[&str]) -> Option<String> {
     let keyword = head.iter().position(|word| *word == "impl")?;
     let mut depth = 0_i32;
     let mut name = None;
-    for pair in head[keyword..].windows(2) {
-        match pair[1] {
+    for &[previous, token] in head[keyword..].array_windows() {
+        match token {
             "<" => depth += 1,
             // The `>` in `->` doesn't close anything.
-            ">" if pair[0] != "-" => depth -= 1,
+            ">" if previous != "-" => depth -= 1,
             "where" if depth == 0 => break,
             word if depth == 0 && word.starts_with(|c: char| c.is_alphabetic() || c == '_') => {
                 name = Some(word.to_string());

@@ -52,7 +52,7 @@ fn remove_ranges(text: &str, ranges: impl IntoIterator<Item = Range<usize>>) -> 
     let mut copied_to = 0;
     for range in ranges {
         let before = text[copied_to..range.start].trim_end_matches([' ', '\t']);
-        kept += before.strip_suffix('\n').unwrap_or(before);
+        kept += before.trim_suffix('\n');
         copied_to = range.end;
     }
     kept + &text[copied_to..]

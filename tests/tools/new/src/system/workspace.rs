@@ -49,7 +49,7 @@ pub fn create(dir: &Path, files: &Files) -> Result<Option<String>, Error> {
     let outer_manifest = error.root.join("Cargo.toml").display().to_string();
     // A glob in `members` can also match a parent directory that we created for the crate.
     let created = existing.join(relative.iter().next().unwrap_or_default());
-    let excluded = portable::slashed(created.strip_prefix(&error.root).unwrap_or(&created));
+    let excluded = portable::slashed(created.trim_prefix(&error.root));
     let exclude =
         format!("add \"{excluded}\" to the `exclude` list under `[workspace]` in {outer_manifest}");
     if error_before.as_ref() == Some(&error) {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 const DEFAULT_LOCK_DELAY: Duration = Duration::from_secs(15);
 const MIN_TTL: Duration = Duration::from_secs(10);
-const MAX_TTL: Duration = Duration::from_secs(86_400);
+const MAX_TTL: Duration = Duration::from_hours(24);
 /// The ID of the node's built-in health check.
 pub const NODE_CHECK: &str = "serfHealth";
 

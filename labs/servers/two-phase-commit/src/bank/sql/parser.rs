@@ -78,15 +78,11 @@ impl<'a> Parser<'a> {
     }
 
     pub fn expect_words(&mut self, words: &str) -> Result<(), Report> {
-        self.eat_words(words)
-            .then_some(())
-            .ok_or_else(|| self.syntax_error())
+        self.eat_words(words).ok_or_else(|| self.syntax_error())
     }
 
     pub fn expect_symbol(&mut self, symbol: &str) -> Result<(), Report> {
-        self.eat_symbol(symbol)
-            .then_some(())
-            .ok_or_else(|| self.syntax_error())
+        self.eat_symbol(symbol).ok_or_else(|| self.syntax_error())
     }
 
     /// Parses an identifier, which may be quoted.

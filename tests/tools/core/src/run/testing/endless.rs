@@ -107,7 +107,7 @@ impl StageRunner<'_> {
 
 fn read_breadcrumb(file: &Path) -> Result<String, Error> {
     match fs::read(file) {
-        Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
+        Ok(bytes) => Ok(String::from_utf8_lossy_owned(bytes)),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
         Err(error) => Err(Error::file("read", file)(error)),
     }
