@@ -264,7 +264,9 @@ fn a_merge_knows_what_was_exported() {
 
     let merge = "course merge results --out kept --roster roster --report canvas";
     class.copy.lab(merge).has("without Bo (keeps 0.00, ");
-    assert_eq!(grades_in(&class, "kept/canvas.csv"), "1=21");
+    // The part has used this roster already.
+    assert_eq!(grades_in(&class, "kept/canvas.csv"), "");
+    assert_eq!(grades_in(&class, "kept/canvas-all.csv"), "1=21");
 
     export_from_canvas(&class, 3, ["11.00", "0.00", "0.00"]);
     class
@@ -284,6 +286,58 @@ fn a_copy_of_an_old_export_is_not_fresh() {
         assert_eq!(to_import(&class), "");
         export_from_canvas(&class, day, ["", "", ""]);
     }
+}
+
+#[test]
+fn an_old_export_is_not_fresh_after_a_spreadsheet_has_saved_it() {
+    let class = exported_once("results_resaved_roster");
+    export_from_canvas(&class, 2, ["11.00", "12.00", "0.00"]);
+    export(&class, &["ann_1_30_21.pdf", "cy_3_31_13.pdf"], "");
+
+    let header = "Student,ID,Section,toy (5)\nPoints Possible,,,30.0\n";
+    let with_group = "Student,ID,Section,Group,toy (5)\nPoints Possible,,,,30\n";
+    let edited = [
+        format!("\u{feff}{header}Ann,1,A,\nBo,2,A,\nCy,3,A,\n"),
+        format!("{header}Ann,1,A,11\nBo,2,A,12\nCy,3,A,0\n"),
+        format!("{header}Cy,3,A,0\nBo,2,A,12\nAnn,1,A,11\n"),
+        format!("{with_group}Ann,1,A,Owls,11\nBo,2,A,Larks,12\nCy,3,A,,0\n"),
+        format!("{header}Ann,1,A,11\nBo,2,A,12\nCy,3,A,0\nDi,4,A,\n"),
+    ];
+    for (day, roster) in (3..).zip(edited) {
+        save_roster(&class, day, &roster);
+        arrive(&class, &[], "--roster roster").has("newer than the last one: Ann, ");
+        assert_eq!(to_import(&class), "", "{roster}");
+    }
+}
+
+#[test]
+fn an_old_roster_gives_no_first_grade_to_a_row_that_needed_a_look() {
+    let class = class("results_first_grade");
+    export_from_canvas(&class, 1, ["", "", ""]);
+    arrive(&class, &["ann_1_20_report.pdf"], "--roster roster").ends_with(1);
+    // By now, the instructor may have graded the report by hand.
+    export(&class, &["ann_1_21_11.pdf"], "");
+    assert_eq!(to_import(&class), "");
+    assert_eq!(grades(&class), "1=11 2=0 3=0");
+}
+
+#[test]
+fn the_exports_of_release_0_8_do_not_make_a_used_roster_fresh() {
+    let class = exported_once("results_exports_0_8");
+    export_from_canvas(&class, 2, ["11.00", "12.00", "0.00"]);
+    export(&class, &["ann_1_30_21.pdf"], "");
+    let stored = class.copy.read("results/course.json");
+    let stored = stored
+        .replace("\"awaited\"", "\"roster_saved_at\":null,\"unknown\"")
+        .replace("\"seen\"", "\"unused\"");
+    class.copy.write("results/course.json", &stored);
+
+    for (day, entries) in [(3, ["", "", ""]), (4, ["11", "12", "0"])] {
+        export_from_canvas(&class, day, entries);
+        arrive(&class, &[], "--roster roster").ends_with(0);
+        assert_eq!(to_import(&class), "");
+    }
+    assert_eq!(grades(&class), "1=21");
 }
 
 #[test]
@@ -376,7 +430,7 @@ fn the_grades_that_an_earlier_release_exported_are_still_ours() {
     // Ann's second grade was never imported.
     export_from_canvas(&class, 50_000, ["11.00", "0.00", "0.00"]);
     export(&class, &["ann_1_40_25.pdf", "cy_3_41_13.pdf"], "").has("without Bo (keeps 0.00, ");
-    assert_eq!(to_import(&class), "1=25 3=13");
+    assert_eq!(grades(&class), "1=25 3=13");
 }
 
 #[test]

@@ -63,11 +63,15 @@ impl Roster {
         self.worksheet.is_some() || self.maxima.contains_key(&Worksheet::default().grade)
     }
 
-    /// Returns how recent the student's [`Identity::grades`] are, or `None` if they don't come from
-    /// a gradebook.
+    /// Returns the digest of the export that the student's [`Identity::grades`] come from, or
+    /// `None` if they don't come from a gradebook.
+    pub fn export_of(&self, student: &Identity) -> Option<&String> {
+        keys(student).find_map(|key| self.latest_exports.get(&key))
+    }
+
+    /// Returns when the student's export was saved. It may have been downloaded long before that.
     pub fn saved_at(&self, student: &Identity) -> Option<SystemTime> {
-        let digest = keys(student).find_map(|key| self.latest_exports.get(&key))?;
-        self.export_times.get(digest).copied()
+        self.export_times.get(self.export_of(student)?).copied()
     }
 
     /// Stops treating the student's [`Identity::grades`] as coming from a gradebook.

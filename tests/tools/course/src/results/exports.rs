@@ -1,16 +1,20 @@
 //! Remembers the grades that we exported, to tell them from those that were entered by hand.
 //!
-//! We only see the gradebook through the roster, and never learn whether a file was imported. A
-//! roster that was saved after the one that the last export used is *fresh*, and we take it at its
-//! word. A copy of an export that we've seen is as old as that export. Any other roster can't show
-//! what happened since, so we then don't repeat or replace a grade: the instructor may have
-//! imported it, and changed it by hand.
+//! We only see the gradebook through the roster, and a roster that we've used before can't show
+//! what the instructor has entered since. Neither a file's time nor its contents say whether it's
+//! such a roster, because a spreadsheet changes both. So a roster has to prove that it's *fresh*,
+//! in one of two ways:
+//!
+//! - We haven't seen any of its students' entries before.
+//! - It's the first roster to show a grade that we exported, so it was downloaded after that import.
+//!
+//! With any other roster, no grade is safe to import.
 
 use super::Course;
 use super::gradebook::shows_grade;
+use crate::roster;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
-use std::time::SystemTime;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// One gradebook's histories, by the name of the student's row.
 pub type Histories = BTreeMap<String, History>;
@@ -20,14 +24,18 @@ pub type Histories = BTreeMap<String, History>;
 pub struct History {
     /// The grades that we exported, oldest first.
     grades: Vec<f64>,
-    /// The index of the latest of them that a roster has shown.
+    /// The index of the latest of them that a fresh roster has shown.
     imported: usize,
-    /// When the latest roster that we've looked at was saved.
-    roster_saved_at: Option<SystemTime>,
-    /// That roster's entry, unless it was empty or ours.
+    /// An entry that isn't ours. Only a fresh roster can show that it's gone.
     by_hand: Option<String>,
-    /// That roster's [`Entry::graded_at`].
+    /// The [`Entry::graded_at`] of the last fresh roster.
     graded_at: String,
+    /// The grades that we exported since the last fresh roster.
+    #[serde(default)]
+    awaited: Vec<f64>,
+    /// Every number that a roster has had in this entry.
+    #[serde(default)]
+    seen: Vec<f64>,
 }
 
 /// What a roster says about one student's grade.
@@ -36,8 +44,8 @@ pub struct Entry<'a> {
     pub cell: Option<&'a String>,
     /// When the grade was last modified, in Moodle's words. It's empty for Canvas.
     pub graded_at: &'a str,
-    /// When the roster was saved.
-    pub saved_at: SystemTime,
+    /// Identifies the file that the entry is from. Each section of a class may have its own.
+    pub source: &'a str,
 }
 
 /// What an export does with one student's grade.
@@ -45,53 +53,137 @@ pub struct Entry<'a> {
 pub enum Action {
     /// The gradebook has the grade already.
     Nothing,
-    /// The gradebook has this entry, which may have been entered by hand.
+    /// The gradebook has or had this entry, which may have been entered by hand.
     Keep(String),
     Export,
-    /// We exported a grade after the roster was saved, so this one is only safe to import if that
-    /// file never was.
-    Repeat,
+    /// The roster isn't fresh, so only the instructor knows whether the grade is safe to import.
+    Ask,
+}
+
+/// Decides what to do with the `grades`, and updates the `histories`. `entries` has every student
+/// whom a roster lists, even those without a grade. All maps are by the name of the student's row.
+pub fn decide<'a>(
+    histories: &mut Histories,
+    entries: &BTreeMap<&'a String, Entry>,
+    grades: &BTreeMap<&String, f64>,
+) -> BTreeMap<&'a String, Action> {
+    let fresh = find_fresh_sources(histories, entries);
+    if !fresh.is_empty() {
+        // Otherwise a roster that was cut in half would be fresh once for each half.
+        for history in histories.values_mut() {
+            history.awaited.clear();
+        }
+    }
+
+    let mut actions = BTreeMap::new();
+    for (&student, entry) in entries {
+        let is_fresh = fresh.contains(entry.source);
+        let history = histories.entry(student.clone()).or_default();
+        history.observe(entry, is_fresh);
+        if let Some(&grade) = grades.get(student) {
+            actions.insert(student, history.export(grade, entry, is_fresh));
+        }
+    }
+    actions
+}
+
+fn find_fresh_sources<'a>(
+    histories: &Histories,
+    entries: &BTreeMap<&String, Entry<'a>>,
+) -> BTreeSet<&'a str> {
+    let mut familiar = BTreeSet::new();
+    let mut proven = BTreeSet::new();
+    for (&student, entry) in entries {
+        if let Some(history) = histories.get(student) {
+            familiar.insert(entry.source);
+            let is_among = |numbers: &[f64]| numbers.iter().any(|number| entry.shows(*number));
+            if is_among(&history.awaited) && !is_among(&history.seen) {
+                proven.insert(entry.source);
+            }
+        }
+    }
+
+    entries
+        .values()
+        .map(|entry| entry.source)
+        .filter(|source| proven.contains(source) || !familiar.contains(source))
+        .collect()
+}
+
+impl Entry<'_> {
+    fn shows(&self, grade: f64) -> bool {
+        self.cell.is_some_and(|cell| shows_grade(cell, grade))
+    }
 }
 
 impl History {
-    /// Returns the history of `grades`, which were exported with a roster that's no newer than `at`.
-    pub fn exported(grades: Vec<f64>, at: SystemTime) -> History {
+    pub fn exported(grades: Vec<f64>) -> History {
         History {
             grades,
-            roster_saved_at: Some(at),
             ..History::default()
         }
     }
 
-    /// Decides what to do with `grade`, and remembers it if it's exported.
-    pub fn export(&mut self, grade: f64, entry: &Entry) -> Action {
-        let shows = |grade: &f64| entry.cell.is_some_and(|cell| shows_grade(cell, *grade));
-        let position = self.grades.iter().rposition(shows);
-        let is_fresh = Some(entry.saved_at) > self.roster_saved_at;
+    fn observe(&mut self, entry: &Entry, is_fresh: bool) {
+        self.remember(
+            entry
+                .cell
+                .into_iter()
+                .flat_map(|cell| roster::readings(cell)),
+        );
+
+        let position = self.position_of(entry);
         if is_fresh {
             let ours = position.filter(|&index| self.may_be_imported(index, entry));
             self.imported = ours.unwrap_or(self.imported);
             self.by_hand = entry.cell.filter(|_| ours.is_none()).cloned();
             self.graded_at = entry.graded_at.into();
-            self.roster_saved_at = Some(entry.saved_at);
+        } else if entry.cell.is_some() && position.is_none() {
+            self.by_hand = entry.cell.cloned();
         }
+    }
 
-        let unknown = entry.cell.filter(|_| position.is_none());
-        match self.by_hand.as_ref().or(unknown) {
+    fn remember(&mut self, numbers: impl Iterator<Item = f64>) {
+        for number in numbers {
+            if !self.seen.contains(&number) {
+                self.seen.push(number);
+            }
+        }
+    }
+
+    /// Decides what to do with `grade` after [`Self::observe`], and remembers it if it's exported.
+    fn export(&mut self, grade: f64, entry: &Entry, is_fresh: bool) -> Action {
+        let is_ours = self.position_of(entry).is_some_and(|index| {
+            let is_as_before = index == self.imported && entry.graded_at == self.graded_at;
+            is_as_before || self.may_be_imported(index, entry)
+        });
+        match self.by_hand.as_ref().or(entry.cell.filter(|_| !is_ours)) {
             Some(cell) if shows_grade(cell, grade) => return Action::Nothing,
             Some(cell) => return Action::Keep(cell.clone()),
             None => {}
         }
 
-        let last = self.grades.last().copied();
-        if last != Some(grade) {
+        let is_latest = self.grades.last() == Some(&grade);
+        if is_latest && entry.shows(grade) {
+            return Action::Nothing;
+        }
+        // The results of release 0.8.1 don't say which of their grades a roster has shown.
+        if is_fresh || !self.grades.contains(&grade) {
+            self.awaited.push(grade);
+        }
+        if !is_latest {
             self.grades.push(grade);
         }
-        match last {
-            Some(last) if last == grade && shows(&grade) => Action::Nothing,
-            Some(_) if !is_fresh => Action::Repeat,
-            _ => Action::Export,
+        if is_fresh {
+            Action::Export
+        } else {
+            Action::Ask
         }
+    }
+
+    /// Returns the index of the latest of our grades that `entry` shows.
+    fn position_of(&self, entry: &Entry) -> Option<usize> {
+        self.grades.iter().rposition(|grade| entry.shows(*grade))
     }
 
     /// Returns true if an import explains why `entry` shows the grade at `index`, given that the
@@ -122,6 +214,7 @@ impl Course {
                     .filter(|grade| !history.grades.contains(grade));
                 let mut merged = history.clone();
                 merged.grades.extend(new);
+                merged.remember(ours.seen.into_iter());
                 histories.insert(student.clone(), merged);
             }
         }
@@ -130,25 +223,49 @@ impl Course {
 
 #[cfg(test)]
 mod tests {
-    use super::Action::{Export, Keep, Nothing, Repeat};
+    use super::Action::{Ask, Export, Keep, Nothing};
     use super::*;
-    use std::time::Duration;
+    use std::hash::{DefaultHasher, Hash, Hasher};
 
-    /// Each run has the day on which its roster was saved, the entry there, and the grade.
-    /// Moodle's date follows the entry after a space. Returns what the last run does.
-    fn after(runs: &[(u64, &str, f64)]) -> Action {
-        let mut history = History::default();
+    /// Runs an export. Each row has a name, the roster's entry, and a grade. Moodle's date follows
+    /// the entry after a space.
+    fn run(histories: &mut Histories, rows: &[(String, String, Option<f64>)]) -> Vec<Action> {
+        let cells: Vec<String> = rows
+            .iter()
+            .map(|(_, entry, _)| entry.split(' ').next().unwrap().into())
+            .collect();
+        let entries = rows.iter().zip(&cells).map(|((name, entry, _), cell)| {
+            let entry = Entry {
+                cell: (!cell.is_empty()).then_some(cell),
+                graded_at: entry[cell.len()..].trim(),
+                source: "",
+            };
+            (name, entry)
+        });
+        let grades = rows
+            .iter()
+            .filter_map(|(name, _, grade)| Some((name, (*grade)?)));
+        decide(histories, &entries.collect(), &grades.collect())
+            .into_values()
+            .collect()
+    }
+
+    /// Each run has the day of its roster, Ann's entry there, and her grade. Bo gets a new grade on
+    /// each day, which the next day's roster shows. Returns what the last run does for Ann.
+    fn after(runs: &[(u32, &str, f64)]) -> Action {
+        let mut histories = Histories::new();
         let mut action = Nothing;
         for &(day, entry, grade) in runs {
-            let saved_at = SystemTime::UNIX_EPOCH + Duration::from_secs(day * 86_400);
-            let (cell, graded_at) = entry.split_once(' ').unwrap_or((entry, ""));
-            let cell = (!cell.is_empty()).then(|| cell.to_string());
-            let entry = Entry {
-                cell: cell.as_ref(),
-                graded_at,
-                saved_at,
+            let imported = if day == 1 {
+                "".into()
+            } else {
+                (day - 1).to_string()
             };
-            action = history.export(grade, &entry);
+            let rows = [
+                ("Ann".into(), entry.into(), Some(grade)),
+                ("Bo".into(), imported, Some(day.into())),
+            ];
+            action = run(&mut histories, &rows).remove(0);
         }
         action
     }
@@ -166,9 +283,10 @@ mod tests {
         let zero = [(1, "", 0.0), (2, "0 Monday", 20.0), (3, "0 Monday", 20.0)];
         assert_eq!(after(&zero), Export);
 
-        // The first roster is used again.
-        assert_eq!(after(&[first, first]), Repeat);
-        assert_eq!(after(&[first, (2, "10", 20.0), (1, "", 30.0)]), Repeat);
+        // A roster is used again.
+        assert_eq!(after(&[first, first]), Ask);
+        assert_eq!(after(&[first, (2, "10", 20.0), (1, "", 30.0)]), Ask);
+        assert_eq!(after(&[(1, "", 0.0), (2, "0", 20.0), (2, "0", 20.0)]), Ask);
 
         // The instructor clears an entry to get our grade back.
         assert_eq!(after(&[first, (2, "5", 10.0), (3, "", 10.0)]), Export);
@@ -181,6 +299,7 @@ mod tests {
             (&[first, (2, "0", 10.0)][..], "0"),
             // An older roster doesn't show the entry.
             (&[first, (2, "5", 10.0), (1, "", 20.0)], "5"),
+            (&[first, (1, "5", 10.0), (1, "", 20.0)], "5"),
             // The entry was there first, and equal to our grade for a while.
             (&[(1, "0", 0.0), (2, "0", 20.0)], "0"),
             // The instructor goes back to a grade that we once exported.
@@ -193,8 +312,67 @@ mod tests {
                 &[first, (1, "", 20.0), (2, "20", 20.0), (3, "10", 20.0)],
                 "10",
             ),
+            (
+                &[first, (1, "", 20.0), (2, "20", 20.0), (2, "10", 20.0)],
+                "10",
+            ),
         ] {
             assert_eq!(after(runs), Keep(entry.into()), "{runs:?}");
         }
+    }
+
+    /// Plays terms with random regrades, imports and entries by hand. A used roster comes back with
+    /// its numbers in another format, with rows missing, or with a row added.
+    #[test]
+    fn a_roster_that_was_used_before_never_exports_a_grade() {
+        let mut exported_later = 0;
+        for seed in 0..500 {
+            let mut hasher = DefaultHasher::new();
+            let mut below = |limit: usize| {
+                seed.hash(&mut hasher);
+                hasher.finish() as usize % limit
+            };
+            let mut histories = Histories::new();
+            let mut gradebook = [None; 4];
+            let mut used: Vec<[Option<f64>; 4]> = Vec::new();
+
+            for step in 0..12 {
+                let is_reused = !used.is_empty() && below(2) == 0;
+                if !is_reused {
+                    used.push(gradebook);
+                }
+                let roster = used[if is_reused {
+                    below(used.len())
+                } else {
+                    used.len() - 1
+                }];
+
+                let decimals = below(3);
+                let mut rows = Vec::new();
+                for (student, entry) in roster.iter().enumerate() {
+                    let cell = entry.map_or("".into(), |entry| format!("{entry:.decimals$}"));
+                    let grade = (below(4) > 0).then(|| below(4) as f64);
+                    rows.push((student.to_string(), cell, grade));
+                }
+
+                if is_reused {
+                    rows.truncate(1 + below(4));
+                    rows.push((format!("added {step}"), String::new(), Some(1.0)));
+                    let actions = run(&mut histories, &rows);
+                    assert!(!actions.contains(&Export), "seed {seed}, step {step}");
+                } else {
+                    let actions = run(&mut histories, &rows);
+                    let graded = (0..4).filter(|student| rows[*student].2.is_some());
+                    for (student, action) in graded.zip(actions) {
+                        exported_later += usize::from(action == Export && step > 0);
+                        if matches!(action, Export | Ask) && below(4) > 0 {
+                            gradebook[student] = rows[student].2;
+                        }
+                    }
+                }
+                gradebook[below(4)] = (below(3) > 0).then(|| below(6) as f64);
+            }
+        }
+        assert!(exported_later > 100, "{exported_later}");
     }
 }

@@ -6,7 +6,7 @@
 //! stay as it is. [`exports`](super::exports) decides whose that is.
 
 use super::Course;
-use super::exports::{Action, Entry, Histories};
+use super::exports::{self, Action, Entry, Histories};
 use super::feedback::score;
 use super::record::{Record, Status};
 use super::table::escape_formulas;
@@ -16,7 +16,7 @@ use crate::submissions::Identity;
 use crate::text::folded;
 use lab_base::error::Error;
 use lab_core::workbook::points::Points;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::SystemTime;
 
 /// Gradebooks show points to two decimals.
@@ -34,8 +34,9 @@ const NO_EXPORT: &str = "only the gradebook's export shows its maximum and the g
 pub struct Gradebook {
     /// The header, followed by the grades to import.
     pub rows: Vec<Vec<String>>,
-    /// The grades that only need importing if the instructor skipped an earlier file.
-    pub repeated_rows: Vec<Vec<String>>,
+    /// The rows that would replace a grade that was entered by hand after the roster's download,
+    /// if there is one. They're by the name of the student.
+    pub uncertain_rows: BTreeMap<String, Vec<String>>,
     /// The students who were omitted because they have no ID that this gradebook can use.
     pub without_id: Vec<String>,
     /// The students who were omitted because no export shows their entry.
@@ -141,8 +142,26 @@ impl<'a> Column<'a> {
         }
     }
 
+    /// Returns the entry of each student whom an export lists, by the name of their row.
+    fn entries(&self, course: &'a Course, roster: &'a Roster) -> BTreeMap<&'a String, Entry<'a>> {
+        course
+            .identities
+            .iter()
+            // An unmatched sender's IDs may be another student's.
+            .filter(|(_, identity)| !identity.is_unmatched)
+            .filter_map(|(student, identity)| {
+                let entry = Entry {
+                    cell: self.cell(identity),
+                    graded_at: &identity.graded_at,
+                    source: roster.export_of(identity)?,
+                };
+                Some((student, entry))
+            })
+            .collect()
+    }
+
     /// Returns the student's existing entry, unless it's empty or a hyphen.
-    fn entry(&self, identity: &'a Identity) -> Option<&'a String> {
+    fn cell(&self, identity: &'a Identity) -> Option<&'a String> {
         self.keys
             .iter()
             .filter_map(|key| identity.grades.get(*key))
@@ -476,6 +495,8 @@ fn build(
             .collect(),
         ..Gradebook::default()
     };
+
+    let mut rows = Vec::new();
     for record in grades.records {
         let student = &record.student;
         let mut leave_out = |reason: &str| book.untouched.push(format!("{student} ({reason})"));
@@ -493,30 +514,28 @@ fn build(
         }
 
         let grade = scaled(record.points, record.max, grades.target);
-        let saved_at = grades.roster.saved_at(identity);
-        let Some(row) = make_row(identity, grade, saved_at) else {
-            book.without_id.push(student.clone());
-            continue;
-        };
-        let Some(saved_at) = saved_at else {
-            book.unlisted.push(student.clone());
-            continue;
-        };
+        match make_row(identity, grade, grades.roster.saved_at(identity)) {
+            Some(row) => rows.push((student, grade, row)),
+            None => book.without_id.push(student.clone()),
+        }
+    }
 
-        let entry = Entry {
-            cell: column.entry(identity),
-            graded_at: &identity.graded_at,
-            saved_at,
-        };
-        let history = histories.entry(student.clone()).or_default();
-        match history.export(grade, &entry) {
-            Action::Nothing => {}
-            Action::Keep(cell) if roster::is_excuse(&cell) => leave_out("excused"),
-            Action::Keep(cell) => leave_out(&format!(
-                "keeps {cell}, which may have been entered by hand; clear it to get {grade}"
+    let entries = column.entries(course, grades.roster);
+    let new_grades = rows.iter().map(|(student, grade, _)| (*student, *grade));
+    let mut actions = exports::decide(histories, &entries, &new_grades.collect());
+    for (student, grade, row) in rows {
+        let mut leave_out = |reason: &str| book.untouched.push(format!("{student} ({reason})"));
+        match actions.remove(student) {
+            None => book.unlisted.push(student.clone()),
+            Some(Action::Nothing) => {}
+            Some(Action::Keep(cell)) if roster::is_excuse(&cell) => leave_out("excused"),
+            Some(Action::Keep(cell)) => leave_out(&format!(
+                "keeps {cell}, which may have been entered by hand; the grader gives {grade}"
             )),
-            Action::Export => book.rows.push(row),
-            Action::Repeat => book.repeated_rows.push(row),
+            Some(Action::Export) => book.rows.push(row),
+            Some(Action::Ask) => {
+                book.uncertain_rows.insert(student.clone(), row);
+            }
         }
     }
     book

@@ -91,8 +91,7 @@ fn recover_exports(course: &mut Course, results: &Path) -> Result<(), Error> {
                 .filter_map(|dir| Record::read_in(&dir).ok())
                 .filter(|record| !record.needs_a_look())
                 .map(|record| gradebook::scaled(record.points, record.max, target));
-            let history = History::exported(grades.collect(), written_at);
-            histories.insert(student.clone(), history);
+            histories.insert(student.clone(), History::exported(grades.collect()));
         }
         course.exports.insert(name.into(), histories);
     }

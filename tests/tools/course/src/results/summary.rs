@@ -162,7 +162,7 @@ impl Course {
 }
 
 /// Writes the grades to import to `path`, and explains the rows that it lacks. If some are missing
-/// because they were exported before, also writes `path_of_all`, which has those too.
+/// because the roster may be outdated, also writes `path_of_all`, which has those too.
 fn write_gradebook(book: &Gradebook, path: &Path, path_of_all: &Path) -> Result<(), Error> {
     let write = |path: &Path, rows: &[Vec<String>]| {
         let csv = gradebook::to_csv(rows)
@@ -175,13 +175,14 @@ fn write_gradebook(book: &Gradebook, path: &Path, path_of_all: &Path) -> Result<
     for student in &book.untouched {
         print_escaped(&format!("  without {student}\n"));
     }
-    if !book.repeated_rows.is_empty() {
-        write(path_of_all, &[&book.rows[..], &book.repeated_rows].concat())?;
-        style::put(&format!(
-            "  without {} that an earlier run exported, because the roster is older than that \
-             run. To update a grade, pass a fresh export as --roster\n\
-             if you haven't imported that run's file, import this instead: {}\n",
-            style::count(book.repeated_rows.len(), "grade"),
+    if !book.uncertain_rows.is_empty() {
+        let all = book.rows.iter().chain(book.uncertain_rows.values());
+        write(path_of_all, &all.cloned().collect::<Vec<_>>())?;
+        print_escaped(&format!(
+            "  without {}, because nothing shows that the roster is newer than the last one: {}\n\
+             if you haven't entered any of those by hand, import this instead: {}\n",
+            style::count(book.uncertain_rows.len(), "grade"),
+            listed(&book.uncertain_rows.keys().collect::<Vec<_>>()),
             path_of_all.display()
         ));
     }
