@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Gradescope runs this once, when it builds the image. It installs Rust and compiles the code that all students share.
-# The archive holds `setup.sh`, `run_autograder`, the file `lab` with the lab's name, and the workbook in `workbook/`.
-# If only some stages count, add the file `stages` with their numbers, such as `1-3`.
+# The archive holds `setup.sh`, `run_autograder`, the file `lab` with the lab's name or an assignment's, and the workbook in `workbook/`.
+# If only some of a lab's stages count, add the file `stages` with their numbers, such as `1-3`. Either way, the workbook's course file
+# decides the route. The book's page "Grade a class" has the steps.
 set -euo pipefail
 cd /autograder/source/workbook
 [ -f rust-toolchain.toml ] || [ -f rust-toolchain ] || { echo "This course hasn't recorded its version of Rust. Run 'cargo lab course rust VERSION', and zip the workbook again."; exit 2; }

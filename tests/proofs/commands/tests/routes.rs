@@ -382,6 +382,40 @@ fn results_name_the_route_and_an_assigned_one_is_required() {
     assert_eq!(rows("one")[1..], ["needs a look  \"\"", whole, whole]);
 }
 
+const WHOLE_ASSIGNED: &str = "assignment = [{name='one', lab='toy', stages=1, route='whole'}]";
+
+/// A course on the whole route, in which Ann has solved the guided one.
+fn on_the_wrong_route(name: &str) -> Class {
+    let class = Class::new(name);
+    add_route(&class.copy);
+    class.copy.write("course.toml", WHOLE_ASSIGNED);
+    class.hand_in("ann/src/lib.rs", LIBRARY);
+    let solved = class.copy.read("solutions/toy/src/tasks.rs");
+    class.hand_in("ann/src/tasks.rs", &solved);
+    class
+}
+
+#[test]
+fn a_command_that_names_the_lab_takes_the_route_from_the_course_file() {
+    let class = on_the_wrong_route("route_by_lab");
+    for options in ["--stages 1", "--stages 2 --out later", "--out all"] {
+        class
+            .grade(&format!("--no-sandbox {options}"))
+            .ends_with(1)
+            .has("the whole route is assigned");
+    }
+    let handout = hand_out(&class.copy, "route_by_lab_out", "toy");
+    assert!(!handout.path(GUIDED).exists());
+
+    let second = "}, {name='two', lab='toy', stages=2, route='guided'}]";
+    class.copy.edit("course.toml", "}]", second);
+    class.grade("--dry-run --stages 2 --out two").ends_with(0);
+    let all = || class.grade("--dry-run --out all");
+    all().ends_with(2).has("differ in their route");
+    class.copy.edit("course.toml", "guided", "gided");
+    all().ends_with(2).has("there is no route `gided`");
+}
+
 #[test]
 fn a_submission_is_not_graded_on_the_wrong_route() {
     let class = Class::new("route_guess");

@@ -66,7 +66,7 @@ pub struct Assigned {
     /// Only these stages of one lab
     #[arg(long, value_name = "1-3")]
     pub stages: Option<String>,
-    /// Only the route guided or whole; for an assignment, set `route` in the course file
+    /// For a lab, only the route guided or whole (default: the course file's)
     #[arg(long)]
     pub route: Option<String>,
 }

@@ -10,6 +10,7 @@ use lab_core::names;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::stage_set::StageSet;
 use lab_source::route::Route;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -60,8 +61,8 @@ pub struct Handout {
     pub assignment: Option<Assignment>,
     pub labs: Vec<String>,
     pub stages: Option<StageSet>,
-    /// The route of each of `labs`, or `None` if students may choose.
-    pub route: Option<Route>,
+    /// The route of each of `labs` in which students can't choose.
+    pub routes: BTreeMap<String, Route>,
     pub hints: u8,
     pub free_hints: bool,
     pub designs: bool,
@@ -110,7 +111,7 @@ struct Work {
     assignment: Option<Assignment>,
     labs: Vec<String>,
     stages: Option<StageSet>,
-    route: Option<Route>,
+    routes: BTreeMap<String, Route>,
 }
 
 impl Work {
@@ -123,7 +124,7 @@ impl Work {
             syllabus,
             labs: Vec::new(),
             stages: None,
-            route: None,
+            routes: BTreeMap::new(),
         };
 
         if let Some(assignment) = &work.assignment {
@@ -137,7 +138,9 @@ impl Work {
             let named = names::find(workbook, &assignment.lab)?;
             work.labs.push(named.lab.name.clone());
             work.stages = named.stages(Some(&assignment.stages.to_string()))?;
-            work.route = assignment.route;
+            if let Some(route) = assignment.route {
+                work.routes.insert(named.lab.name.clone(), route);
+            }
             return Ok(work);
         }
 
@@ -145,10 +148,16 @@ impl Work {
             let named = names::find(workbook, word)
                 .map_err(|error| work.syllabus.suggest_assignments(word, error))?;
             work.labs.push(named.lab.name.clone());
-            if let Some(route) = &args.route {
-                work.route = Some(syllabus::parse_route(named.lab, route)?);
-            }
             work.stages = named.stages(args.stages.as_deref())?.or(work.stages);
+            let route = match &args.route {
+                Some(word) => Some(syllabus::parse_route(named.lab, word)?),
+                None => work
+                    .syllabus
+                    .route(workbook, named.lab, work.stages.as_ref())?,
+            };
+            if let Some(route) = route {
+                work.routes.insert(named.lab.name.clone(), route);
+            }
         }
         Ok(work)
     }
@@ -163,7 +172,7 @@ impl Grade {
             assignment: work.assignment,
             lab: work.labs.remove(0),
             stages: work.stages,
-            route: work.route,
+            route: work.routes.into_values().next(),
             output: args.output.into(),
             roster: args.roster,
             seed_key: args.seed_key,
@@ -213,7 +222,7 @@ impl Handout {
             assignment: work.assignment,
             labs: work.labs,
             stages: work.stages,
-            route: work.route,
+            routes: work.routes,
             hints: args.hints,
             free_hints: args.free_hints,
             designs: args.designs,

@@ -208,6 +208,45 @@ impl Syllabus {
             })
     }
 
+    /// Returns the route that's assigned for these `stages` of `lab`, or for all of it. Stages that
+    /// no assignment lists get the route of the lab's last one. Fails if there are several answers.
+    pub fn route(
+        &self,
+        workbook: &Workbook,
+        lab: &Lab,
+        stages: Option<&StageSet>,
+    ) -> Result<Option<Route>, Error> {
+        let mut last = None;
+        let mut routes = BTreeSet::new();
+        for (entry, assignment) in self.entries.iter().zip(self.assignments(workbook)) {
+            let is_of_lab =
+                names::find(workbook, &entry.lab).is_ok_and(|named| named.lab.name == lab.name);
+            if !is_of_lab || !lab.has_routes() {
+                continue;
+            }
+
+            let assignment = assignment?;
+            let is_in_both = |number| {
+                assignment.stages.contains(number)
+                    && stages.is_none_or(|stages| stages.contains(number))
+            };
+            if lab.stages.iter().any(|stage| is_in_both(stage.number())) {
+                routes.insert(assignment.route);
+            }
+            last = assignment.route;
+        }
+
+        if routes.len() > 1 {
+            return Err(Error::Usage(format!(
+                "the assignments of `{}` in {} differ in their route: name one of them instead of \
+                 the lab",
+                lab.name,
+                self.file.display()
+            )));
+        }
+        Ok(routes.pop_first().unwrap_or(last))
+    }
+
     pub fn contains(&self, name: &str) -> bool {
         self.entries.iter().any(|entry| entry.name == name)
     }

@@ -63,9 +63,7 @@ pub fn routes(workbook: &Workbook, options: &Options) -> Result<BTreeMap<String,
         let assignment = assignment?;
         routes.extend(assignment.route.map(|route| (assignment.lab, route)));
     }
-    for lab in &options.labs {
-        routes.extend(options.route.map(|route| (lab.clone(), route)));
-    }
+    routes.extend(options.routes.clone());
     Ok(routes)
 }
 
