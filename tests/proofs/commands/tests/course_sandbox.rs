@@ -36,6 +36,67 @@ fn it_reads_no_file_of_others() {
     assert_eq!(points(&class), ["27", "22"], "{WHY}");
 }
 
+#[test]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
+fn it_reads_no_secret_that_is_kept_among_the_systems_files() {
+    let class = Class::new("sandbox_usr");
+    class
+        .copy
+        .write("machine/seed.key", "the secret for the seeds");
+    class.copy.write("machine/results/earlier", "grades");
+    class.copy.write("elsewhere/notes", "next week's exam");
+    let secrets = [
+        "/usr/local/lib/workbook/solutions/toy/src/lib.rs",
+        "/usr/local/lib/seed.key",
+        "/usr/local/lib/results/earlier",
+        "/usr/src/notes",
+    ];
+    let code = format!(
+        "let found = {secrets:?}.map(|file| std::fs::read(file).is_ok_and(|all| !all.is_empty()));
+         assert!(left < 1, \"found {{found:?}}\");"
+    );
+    class.hand_in("a/src/lib.rs", &class.doing(&code));
+
+    for (option, found) in [("", false), ("--no-sandbox", true)] {
+        // An outer sandbox stands for a machine that has the instructor's files below `/usr`.
+        let mut machine = Command::new("bwrap");
+        machine.args(["--dev-bind", "/", "/"]);
+        for (dir, mount_point) in [
+            ("machine", "/usr/local/lib"),
+            ("", "/usr/local/lib/workbook"),
+            ("elsewhere", "/usr/src"),
+        ] {
+            machine
+                .arg("--bind")
+                .arg(class.copy.path(dir))
+                .arg(mount_point);
+        }
+        machine
+            .args(["--chdir", "/usr/local/lib/workbook"])
+            .arg(env!("CARGO_BIN_EXE_lab-end-to-end"))
+            .args([
+                "course",
+                "grade",
+                "in",
+                "toy",
+                "--stages",
+                "1",
+                "--student",
+                "a",
+            ])
+            .args(["--seed-key", "../seed.key", "--out", "../results"])
+            .args(option.split_whitespace())
+            .env("CARGO_TARGET_DIR", "/usr/local/lib/workbook/target");
+        Said::of(machine.output().unwrap()).ends_with(0);
+
+        let result = class.result("machine/results", "a").to_string();
+        assert!(
+            result.contains(&format!("found {:?}", [found; 4])),
+            "{result}"
+        );
+    }
+}
+
 /// A README with a macro that includes a file. The rules for `src` don't look into it, so it stands
 /// for any include that they miss.
 const README: &str = "macro_rules! read { ($file:expr) => { include_bytes!($file) } }\n";

@@ -13,6 +13,7 @@ use crate::exec::process::End;
 use crate::exec::temporary;
 use access::Access;
 use lab_base::error::Error;
+use lab_base::portable::resolved;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
 use std::io::Write;
@@ -60,14 +61,17 @@ enum Method {
     Bubblewrap {
         bwrap: PathBuf,
         linker_dirs: Vec<PathBuf>,
+        /// Without symlinks. They may not exist yet.
+        secrets: Vec<PathBuf>,
     },
     /// The directory below which we may change permissions.
     Users(PathBuf),
 }
 
 impl Sandbox {
-    /// Finds bubblewrap, and checks that it works. `root` decides which toolchain is used.
-    pub fn with_bubblewrap(root: &Path) -> Result<Sandbox, Error> {
+    /// Finds bubblewrap, and checks that it works. `root` decides which toolchain is used. The
+    /// `secrets` stay hidden even if they're inside the system's or the toolchain's directories.
+    pub fn with_bubblewrap(root: &Path, secrets: &[&Path]) -> Result<Sandbox, Error> {
         let bwrap = bubblewrap::find().map_err(|reason| {
             Error::Environment(format!(
                 "students' code has to run in a sandbox, but {reason}. Install bubblewrap \
@@ -75,8 +79,15 @@ impl Sandbox {
                  alternatives"
             ))
         })?;
-        let linker_dirs = bubblewrap::linker_dirs();
-        Sandbox::new(Method::Bubblewrap { bwrap, linker_dirs }, root)
+        let method = Method::Bubblewrap {
+            bwrap,
+            linker_dirs: bubblewrap::linker_dirs(),
+            secrets: secrets
+                .iter()
+                .map(|path| resolved(path))
+                .collect::<Result<_, _>>()?,
+        };
+        Sandbox::new(method, root)
     }
 
     /// Prepares to run students' code as other users, and checks that they can use the toolchain
@@ -137,9 +148,11 @@ impl Sandbox {
     /// Returns a command for `program` that only has this `access`, and no environment variables.
     fn confine(&self, program: &Path, access: &Access) -> io::Result<Command> {
         let mut command = match &self.method {
-            Method::Bubblewrap { bwrap, linker_dirs } => {
-                bubblewrap::command(bwrap, program, access, &self.sysroot, linker_dirs)
-            }
+            Method::Bubblewrap {
+                bwrap,
+                linker_dirs,
+                secrets,
+            } => bubblewrap::command(bwrap, program, access, &self.sysroot, linker_dirs, secrets),
             Method::Users(top) => users::command(program, access, top)?,
         };
         command.env_clear();
@@ -280,6 +293,7 @@ mod tests {
             method: Method::Bubblewrap {
                 bwrap: "bwrap".into(),
                 linker_dirs: Vec::new(),
+                secrets: Vec::new(),
             },
             sysroot: "/rust".into(),
             workbook: "/copy".into(),

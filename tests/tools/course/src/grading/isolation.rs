@@ -17,18 +17,19 @@ pub fn choose(
     options: &Grade,
 ) -> Result<Option<Sandbox>, Error> {
     let root = &workbook.root;
+    let build_dir = build_folder::for_workbook(root);
+    let mut secrets: Vec<&Path> = vec![root, &build_dir, &options.submissions, &options.output.dir];
+    secrets.extend(key_file);
+    secrets.extend(options.roster.as_deref());
+
     if !options.switch_users {
-        let sandbox = (!options.no_sandbox).then(|| Sandbox::with_bubblewrap(root));
+        let sandbox = (!options.no_sandbox).then(|| Sandbox::with_bubblewrap(root, &secrets));
         return sandbox.transpose();
     }
 
     // The results and the grader's copy of the workbook have to be private too.
     #[cfg(unix)]
     rustix::process::umask(rustix::fs::Mode::RWXG | rustix::fs::Mode::RWXO);
-
-    let build_dir = build_folder::for_workbook(root);
-    let mut secrets: Vec<&Path> = vec![root, &build_dir, &options.submissions, &options.output.dir];
-    secrets.extend(key_file);
     Sandbox::with_users(root, &secrets).map(Some)
 }
 
@@ -37,6 +38,8 @@ pub fn choose(
 pub fn command(workbook: &Workbook, arguments: &[OsString]) -> Result<u8, Error> {
     let mut cargo = lab_base::cargo::command();
     cargo.arg("lab").args(arguments);
-    Sandbox::with_bubblewrap(&workbook.root)?.apply_to(&mut cargo, &workbook.root)?;
+    let root = &workbook.root;
+    let build_dir = build_folder::for_workbook(root);
+    Sandbox::with_bubblewrap(root, &[root, &build_dir])?.apply_to(&mut cargo, root)?;
     Ok(launcher::exec_or_report(&mut cargo))
 }

@@ -2,13 +2,25 @@
 //! doesn't see the network or any other process either.
 
 use super::access::{Access, Role};
+use std::collections::BTreeSet;
 use std::env;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// The system paths that every program needs. Those that exist are mounted read-only.
-const SYSTEM_PATHS: [&str; 13] = [
-    "/usr",
+/// The system paths that every program needs. Those that exist are mounted read-only. The rest of
+/// `/usr` is left out, because people keep their own files there, as in a container's `/usr/src`.
+const SYSTEM_PATHS: [&str; 23] = [
+    "/usr/bin",
+    "/usr/sbin",
+    "/usr/lib",
+    "/usr/lib32",
+    "/usr/lib64",
+    "/usr/libx32",
+    "/usr/libexec",
+    "/usr/local/bin",
+    "/usr/local/lib",
+    "/usr/local/lib64",
+    "/usr/local/libexec",
     "/bin",
     "/sbin",
     "/lib",
@@ -31,7 +43,9 @@ pub fn find() -> Result<PathBuf, String> {
         .find(|program| program.is_file())
         .ok_or("`bwrap` isn't on the PATH")?;
 
-    let output = base_command(&bwrap)
+    let mut command = base_command(&bwrap);
+    mount_read_only(&mut command, &SYSTEM_PATHS.map(PathBuf::from), &[]);
+    let output = command
         .args(["--proc", "/proc", "--", "/bin/sh", "-c", "exit 0"])
         .stdin(Stdio::null())
         .output()
@@ -82,7 +96,7 @@ fn gcc_dirs(search_dirs: &str, home: Option<&Path>) -> Vec<PathBuf> {
     let paths: &[&str] = if is_personal {
         &["bin/cc", "bin/gcc", "lib/gcc", "libexec/gcc"]
     } else {
-        &["bin", "lib", "libexec"]
+        &["bin", "lib", "lib64", "libexec"]
     };
     paths
         .iter()
@@ -101,20 +115,50 @@ fn base_command(bwrap: &Path) -> Command {
     let mut command = Command::new(bwrap);
     command.args(["--unshare-all", "--die-with-parent", "--new-session"]);
     command.args(["--cap-drop", "ALL", "--dev", "/dev"]);
-    for path in SYSTEM_PATHS {
-        command.args(["--ro-bind-try", path, path]);
-    }
     command
 }
 
+/// Mounts the `paths` that exist, and covers the `secrets` inside them with something empty. Returns
+/// the covers that are directories, which stay writable so that other mounts can go into them.
+fn mount_read_only(command: &mut Command, paths: &[PathBuf], secrets: &[PathBuf]) -> Vec<PathBuf> {
+    let mut covers = Vec::new();
+    for path in paths {
+        command.arg("--ro-bind-try").args([path, path]);
+
+        // If `/lib` is a link to `/usr/lib`, a secret in there has two names.
+        let Ok(real) = path.canonicalize() else {
+            continue;
+        };
+        let inside: BTreeSet<&Path> = secrets
+            .iter()
+            .filter_map(|secret| secret.strip_prefix(&real).ok())
+            .collect();
+        for relative in &inside {
+            let is_covered = relative.ancestors().skip(1).any(|dir| inside.contains(dir));
+            let secret = path.join(relative);
+            if is_covered || !secret.exists() {
+                continue;
+            }
+            if secret.is_dir() {
+                command.arg("--tmpfs").arg(&secret);
+                covers.push(secret);
+            } else {
+                command.args(["--ro-bind", "/dev/null"]).arg(secret);
+            }
+        }
+    }
+    covers
+}
+
 /// Returns a command that runs `program` with this `access`. A compiler also gets its `sysroot`,
-/// and the [`linker_dirs`].
+/// and the [`linker_dirs`]. Of the `secrets`, it only gets what `access` lists.
 pub fn command(
     bwrap: &Path,
     program: &Path,
     access: &Access,
     sysroot: &Path,
     linker_dirs: &[PathBuf],
+    secrets: &[PathBuf],
 ) -> Command {
     let mut command = base_command(bwrap);
     // This comes first, because the other mounts may be below it.
@@ -126,15 +170,18 @@ pub fn command(
         command.arg("--bind").arg(dir).arg("/tmp");
     }
 
+    let mut shared = SYSTEM_PATHS.map(PathBuf::from).to_vec();
+    if access.role != Role::RunTest {
+        shared.push(sysroot.into());
+        shared.extend_from_slice(linker_dirs);
+    }
+    let covers = mount_read_only(&mut command, &shared, secrets);
+
     if access.role == Role::RunTest {
         // A test gets no `/proc`, where safe Rust could read and change its process's memory.
         command.arg("--ro-bind").args([program, program]);
     } else {
         command.args(["--proc", "/proc"]);
-        command.arg("--ro-bind").args([sysroot, sysroot]);
-        for dir in linker_dirs {
-            command.arg("--ro-bind-try").args([dir, dir]);
-        }
     }
 
     for dir in access.package.iter().chain([&access.current_dir]) {
@@ -147,6 +194,9 @@ pub fn command(
         command.arg("--bind").args([path, path]);
     }
 
+    for cover in covers {
+        command.arg("--remount-ro").arg(cover);
+    }
     command.args(["--remount-ro", "/", "--chdir"]);
     command.arg(&access.current_dir).arg("--").arg(program);
     command
@@ -159,7 +209,7 @@ mod tests {
     #[test]
     fn the_compiler_gets_gccs_directories_but_not_their_parent() {
         let dirs = gcc_dirs(&search_dirs("/opt/gcc"), Some(Path::new("/home/ann")));
-        let expected = ["bin", "lib", "libexec", "x86_64-linux"];
+        let expected = ["bin", "lib", "lib64", "libexec", "x86_64-linux"];
         assert_eq!(dirs, expected.map(|dir| Path::new("/opt/gcc").join(dir)));
         assert!(gcc_dirs("programs: =/usr/bin\nlibraries: =/usr/lib/gcc/a", None).is_empty());
     }
