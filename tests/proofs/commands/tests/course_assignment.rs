@@ -79,7 +79,8 @@ fn the_counted_sources_are_kept_and_equal_ones_are_noted_across_shards() {
     assert_eq!(read("sources/ann/src+lib.rs"), work);
     assert_eq!(read("skeleton/src+lib.rs"), class.skeleton());
     let kept = fs::read_dir(class.copy.path("results/sources")).unwrap();
-    assert_eq!(kept.count(), 3);
+    assert_eq!(kept.count(), 4);
+    assert_eq!(read("sources/(our-solution)/src+lib.rs"), work);
     let table = read("course.csv");
     assert_eq!(table.matches("the same code as").count(), 2, "{table}");
     assert!(table.contains("the same code as bo"), "{table}");

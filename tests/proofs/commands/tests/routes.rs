@@ -417,6 +417,42 @@ fn a_command_that_names_the_lab_takes_the_route_from_the_course_file() {
 }
 
 #[test]
+fn only_the_instructor_learns_of_our_solution_and_withheld_files_are_not_starter_code() {
+    let class = Class::new("route_copied");
+    add_route(&class.copy);
+    let copy = &class.copy;
+    copy.write("course.toml", WHOLE_ASSIGNED);
+    let comments: String = (1..=3)
+        .map(|line| {
+            format!("    // This is line {line} of our reasons for adding them like this.\n")
+        })
+        .collect();
+    let ours = "solutions/toy/src/tasks.rs";
+    copy.edit(
+        ours,
+        "    left + right",
+        &format!("{comments}    left + right"),
+    );
+    class.hand_in("ann/whole.rs", MINE);
+    class.hand_in("flo/whole.rs", &copy.read(ours));
+
+    let said = class.grade("--no-sandbox --stages 1 --report gradescope");
+    said.ends_with(0).has("flo  matches our solution");
+    let table = copy.read("results/course.csv");
+    assert_eq!(table.matches("our solution").count(), 1, "{table}");
+    for file in ["feedback.html", "gradescope.json", "junit.xml"] {
+        let text = copy.read(&format!("results/students/flo/{file}"));
+        assert!(!text.contains("matches our"), "{text}");
+    }
+
+    let has = |file: &str| copy.path(&format!("results/{file}")).exists();
+    assert!(has("skeleton/src+whole.rs") && !has("skeleton/src+tasks.rs"));
+    assert!(has("sources/ann/src+lib.rs") && !has("sources/ann/src+tasks.rs"));
+    assert!(has("sources/(our-solution)/src+tasks.rs"));
+    assert!(has("sources/(our-solution-whole)/src+whole+sum.rs"));
+}
+
+#[test]
 fn a_submission_is_not_graded_on_the_wrong_route() {
     let class = Class::new("route_guess");
     add_route(&class.copy);

@@ -11,6 +11,7 @@
 //!   [`program`], and the instructor's [`hidden`] tests another.
 //! - [`mod@reference`] checks that our solution passes there, before the first student is graded.
 //! - [`copied_tests`] removes copies of the graded tests from the student's files.
+//! - [`our_solution`] notices copies of the reference.
 //! - [`isolation`] chooses the sandbox for the student's code, and [`key`] the secret seeds.
 //! - [`assessment`] turns the test report into a status.
 
@@ -24,6 +25,7 @@ mod hidden;
 pub mod isolation;
 mod key;
 mod log;
+mod our_solution;
 mod plan;
 mod program;
 mod reference;
@@ -141,7 +143,8 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
         key.file(),
         options,
     )?;
-    sources::write(&sources::skeleton_dir(out), &skeleton.files)?;
+    sources::write(&sources::skeleton_dir(out), &skeleton.handed_out())?;
+    grader.our_solution.write(out)?;
     // Instructors grade an empty class to compile the shared code into an autograder's image.
     if course.students.is_empty() {
         // If the build is interrupted, `merge` must still find this shard.

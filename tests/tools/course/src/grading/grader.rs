@@ -9,6 +9,7 @@
 use super::clean_copy::{self, CleanCopy};
 use super::copied_tests::GradedTests;
 use super::hidden::HiddenTests;
+use super::our_solution::OurSolution;
 use super::{assessment, log, program, reference};
 use crate::options::Grade;
 use crate::results::record::{Graded, Record, StagePoints, Status};
@@ -42,6 +43,7 @@ pub struct Grader<'a> {
     pub skeleton: &'a Skeleton,
     hidden: HiddenTests,
     graded_tests: GradedTests,
+    pub our_solution: OurSolution,
     copy: CleanCopy,
     /// A hash of everything that is compiled for all students.
     release_hash: String,
@@ -99,6 +101,7 @@ impl<'a> Grader<'a> {
 
         Ok(Grader {
             graded_tests: GradedTests::read(&workbook.graded_folder(&lab.name))?,
+            our_solution: OurSolution::read(workbook, lab)?,
             release_hash: clean_copy::release_hash(
                 workbook,
                 &[&toolchain, &lab.name, &assigned, &copy_path],
@@ -205,6 +208,7 @@ impl<'a> Grader<'a> {
         }
 
         self.prepare()?;
+        let private_note = self.our_solution.find_in(&work, self.skeleton);
         let mut notes: Vec<String> = selection::partial_note(&work).into_iter().collect();
         notes.extend(self.graded_tests.remove_from(&mut work));
         notes.extend(self.graded_tests.remove_referee_from(&mut work));
@@ -227,6 +231,7 @@ impl<'a> Grader<'a> {
         notes.push(std::mem::take(&mut graded.record.note));
         notes.retain(|note| !note.is_empty());
         graded.record.note = notes.join("; ");
+        graded.record.private_note = private_note;
         graded.record.counted = Some(name);
         Ok(graded)
     }

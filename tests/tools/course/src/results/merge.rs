@@ -13,6 +13,7 @@ use crate::roster::{self, Roster};
 use crate::text::print_escaped;
 use lab_base::error::Error;
 use lab_base::style;
+use lab_source::route::Route;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
@@ -58,6 +59,10 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
         &sources::skeleton_dir(parts[0].dir),
         &sources::skeleton_dir(out),
     )?;
+    for route in [Route::Guided, Route::Whole] {
+        let [from, to] = [parts[0].dir, out].map(|dir| sources::reference_dir(dir, route));
+        copy_sources(&from, &to)?;
+    }
     copy_key(parts[0].dir, out, &merged.seed_key_id)?;
     let mut missing = missing_parts(&courses);
     missing.extend(import_rows(

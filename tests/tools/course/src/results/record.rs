@@ -66,6 +66,10 @@ pub struct Record {
     pub student: String,
     pub status: Status,
     pub note: String,
+    /// Says that the code matches our solution. It's for the instructor's table, and not for the
+    /// feedback.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub private_note: Option<String>,
     pub lab: String,
     pub points: Points,
     pub max: Points,
@@ -137,6 +141,7 @@ impl Record {
             student: String::new(),
             status,
             note,
+            private_note: None,
             lab: lab.to_string(),
             points: Points::default(),
             max: stages.iter().map(|stage| stage.max).sum(),

@@ -1,13 +1,14 @@
 //! Saves the graded source code for plagiarism checkers, and finds identical submissions.
 //!
-//! Each student's code goes in `sources/NAME`, and the starter code in `skeleton`. These
-//! directories are flat, because MOSS treats each directory as one program: `src/table.rs` becomes
-//! `src+table.rs`.
+//! Each student's code goes in `sources/NAME`, next to our solutions, and the starter code in
+//! `skeleton`. These directories are flat, because MOSS treats each directory as one program:
+//! `src/table.rs` becomes `src+table.rs`.
 
 use super::record::{self, Record};
 use lab_base::error::Error;
 use lab_core::source::learner_sources::Files;
 use lab_core::workbook::checksums;
+use lab_source::route::Route;
 use lab_source::rust_text;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -20,6 +21,14 @@ const MAX_NAME_BYTES: usize = 200;
 
 pub fn dir(results: &Path, student: &str) -> PathBuf {
     record::dir_in(&results.join("sources"), student)
+}
+
+/// No student's directory has parentheses in its name.
+pub fn reference_dir(results: &Path, route: Route) -> PathBuf {
+    results.join("sources").join(match route {
+        Route::Guided => "(our-solution)",
+        Route::Whole => "(our-solution-whole)",
+    })
 }
 
 pub fn skeleton_dir(results: &Path) -> PathBuf {

@@ -34,6 +34,12 @@ impl Course {
         // feedback zip is rendered from the same records.
         let student_notes: Vec<String> = records.iter().map(|record| record.note.clone()).collect();
         note_identical(&mut records, &identical);
+        for record in &mut records {
+            if let Some(note) = record.private_note.clone() {
+                print_escaped(&format!("{}  {note}\n", record.student));
+                record.add_note(&note);
+            }
+        }
         self.note_outdated(&mut records);
         self.write_table(&output.dir, &records)?;
         for (record, note) in records.iter_mut().zip(student_notes) {

@@ -37,8 +37,10 @@ const EXTRA_PROVIDED_DIRS: [&str; 6] = [
 
 pub struct Skeleton {
     pub lab: String,
-    /// The starter files, by their path in `labs/LAB`.
+    /// The starter files of both routes, by their path in `labs/LAB`.
     pub files: Files,
+    /// Those of them that the class didn't get, because the other route is assigned.
+    withheld: BTreeSet<PathBuf>,
     /// The files that only one route compiles.
     guided_files: BTreeSet<PathBuf>,
     pub whole_files: BTreeSet<PathBuf>,
@@ -84,6 +86,7 @@ impl Skeleton {
         Ok(Skeleton {
             lab: lab.to_string(),
             files,
+            withheld: route.map_or_default(|route| route.other().own_files(&sources)),
             guided_files: Route::Guided.own_files(&sources),
             whole_files: Route::Whole.own_files(&sources),
             full_library: ownership::library(&sources).into(),
@@ -92,6 +95,13 @@ impl Skeleton {
             functions: functions.collect(),
             earlier_releases: Skeletons::read(&workbook.root)?,
         })
+    }
+
+    /// Returns the starter files that the class got.
+    pub fn handed_out(&self) -> Files {
+        let mut files = self.files.clone();
+        files.retain(|path, _| !self.withheld.contains(path));
+        files
     }
 
     /// Returns true if students may take `route`.
@@ -240,7 +250,7 @@ impl Skeleton {
             .collect()
     }
 
-    /// Completes a student's `files` with the skeleton's.
+    /// Completes a student's `files` with those that were handed out.
     pub fn complete(&self, mut files: Files) -> Work {
         let handed_in: BTreeSet<PathBuf> = files.keys().cloned().collect();
         for (path, bytes) in &self.files {
@@ -250,7 +260,7 @@ impl Skeleton {
             } else {
                 path.with_extension("").join("mod.rs")
             };
-            if !files.contains_key(&alternative) {
+            if !files.contains_key(&alternative) && !self.withheld.contains(path) {
                 files.entry(path.clone()).or_insert_with(|| bytes.clone());
             }
         }
