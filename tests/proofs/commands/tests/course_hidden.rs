@@ -148,3 +148,20 @@ fn a_clock_in_a_later_stage_costs_no_hidden_points() {
         .grade("--no-sandbox --stages 1")
         .has("ann  12 of 12 points");
 }
+
+#[test]
+fn accepting_code_that_the_hidden_tests_do_not_compile_with_counts_its_other_points() {
+    let class = Class::new("hidden_accepted");
+    class.hide_tests();
+    let renamed = class.reference().replace("fn given(", "fn provided(");
+    class.hand_in("ann/src/lib.rs", &renamed);
+    let grade = |options: &str| class.grade(&format!("--no-sandbox --stages 2 {options}"));
+    grade("")
+        .ends_with(1)
+        .has("the hidden tests do not compile");
+
+    grade("--student ann --settle accept")
+        .ends_with(0)
+        .has("ann  17 of 23 points");
+    grade("").ends_with(0).has("(as before)");
+}

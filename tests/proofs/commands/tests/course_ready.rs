@@ -233,6 +233,37 @@ fn gradescope_reads_files_that_were_typed_on_windows() {
 }
 
 #[test]
+fn the_manuals_archive_for_gradescope_has_the_course_file_and_no_results() {
+    let copy = Copy::of_the_workbook("ready_archive");
+    copy.write(
+        "course.toml",
+        "assignment = [{name='week-2', lab='toy', stages=1}]",
+    );
+    for file in ["setup.sh", "run_autograder"] {
+        let path = format!("gradescope/{file}");
+        copy.write(&format!("tests/course/{path}"), &read(&path));
+    }
+    let source = "tests/tools/course/src/results/record.rs";
+    for file in [
+        "target/big",
+        "results-week-1/course.csv",
+        "results/course.csv",
+        source,
+    ] {
+        copy.write(file, "");
+    }
+
+    let recipe = recipe("grading-a-class", "#### Set up Gradescope");
+    let start = "rm -rf ../ready_autograder; zip() { find . -type f; }";
+    let said = run(&copy, &format!("{start}{recipe}"), &[]);
+    for file in ["setup.sh", "run_autograder", "lab", "workbook/course.toml"] {
+        said.ends_with(0).has(&format!("./{file}\n"));
+    }
+    said.has(source);
+    assert!(!said.out.contains("target/big") && !said.out.contains("course.csv"));
+}
+
+#[test]
 fn classroom_50_grades_in_a_handout_and_nowhere_else() {
     let class = Class::new("ready_classroom");
     let root = class.copy.root.with_file_name("ready_classroom_out");

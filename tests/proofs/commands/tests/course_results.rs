@@ -166,6 +166,72 @@ fn a_question_stays_open_until_the_roster_answers_it() {
 }
 
 #[test]
+fn a_zero_for_an_empty_upload_lasts_through_later_runs_and_merges() {
+    let class = class("results_settled");
+    class.copy.write("key", "the class's key");
+    class.hand_in_bytes("ed_5_10_toy.zip", &zip(&[] as &[(&str, &str)], false));
+    let grade = |options: &str| {
+        class.grade(&format!(
+            "--no-sandbox --roster roster --seed-key key --report canvas {options}"
+        ))
+    };
+    grade("--student Ed --settle zero")
+        .ends_with(2)
+        .has("not graded yet");
+    grade("").ends_with(1).has("--settle zero");
+    grade("--settle zero").ends_with(2);
+    grade("--student Ann --settle zero")
+        .ends_with(2)
+        .has("doesn't need a look");
+    grade("--student Ed --settle accept")
+        .ends_with(1)
+        .has("can't be accepted");
+    grade("--student Ed --settle zero --dry-run")
+        .ends_with(0)
+        .has("would give 0");
+    grade("--student Ed --settle zero").ends_with(0);
+
+    class
+        .copy
+        .edit("tests/graded/toy/s1_sum.rs", "== 4", "== 2 + 2");
+    for options in ["--dry-run", "", "--student Ed", "--replace"] {
+        grade(options).ends_with(0);
+    }
+    grade("--out part").ends_with(1);
+    class
+        .copy
+        .lab("course merge part")
+        .ends_with(0)
+        .has("you settled this row");
+    grade("--student Ed --replace").ends_with(1);
+    grade("--student Ed --settle zero").ends_with(0);
+
+    arrive(&class, &[], "--student Ed --settle zero")
+        .ends_with(2)
+        .has("about other files");
+    arrive(&class, &[], "").ends_with(0);
+    assert!(grades(&class).contains("5=0"));
+    arrive(&class, &["ed_5_11_report.pdf"], "").ends_with(1);
+}
+
+#[test]
+fn settling_an_unknown_sender_gives_no_student_its_grade() {
+    let class = class("results_settled_sender");
+    export_from_canvas(&class, 1, ["", "", ""]);
+    // The ID is Ann's, but the name isn't.
+    let download = ["larks_1_10_report.pdf"];
+    arrive(&class, &download, "--roster roster").ends_with(1);
+    arrive(&class, &download, "--student larks --settle zero").has("larks (isn't on the roster)");
+    assert!(!grades(&class).contains("1="));
+
+    let everyone = "--student Ann --student Bo --student Cy --settle zero";
+    arrive(&class, &download, everyone).ends_with(0);
+    arrive(&class, &download, "").ends_with(0);
+    arrive(&class, &[], "").ends_with(0);
+    assert_eq!(grades(&class), "1=0 2=0 3=0");
+}
+
+#[test]
 fn a_lost_result_does_not_become_zero() {
     let class = class("results_lost");
     arrive(&class, &["ann_1_20_11.pdf"], "--roster roster");

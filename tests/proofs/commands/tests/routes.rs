@@ -453,6 +453,45 @@ fn only_the_instructor_learns_of_our_solution_and_withheld_files_are_not_starter
 }
 
 #[test]
+fn a_dry_run_finds_the_wrong_route() {
+    on_the_wrong_route("route_dry")
+        .copy
+        .lab("course grade in one --dry-run")
+        .ends_with(1)
+        .has("ann: needs a look: ann: this work takes the guided route");
+}
+
+#[test]
+fn an_accepted_route_stays_accepted_until_the_work_changes() {
+    let class = on_the_wrong_route("route_accepted");
+    class.hand_in("bo/tasks.rs", &class.copy.read("in/ann/src/tasks.rs"));
+    let grade = |options: &str| class.grade(&format!("--no-sandbox --stages 1 {options}"));
+    grade("").ends_with(1).has("2 needs a look");
+    grade("--student ann --student bo --settle accept").ends_with(0);
+
+    class
+        .copy
+        .edit("tests/graded/toy/s1_sum.rs", "== 4", "== 2 + 2");
+    grade("--dry-run").ends_with(0);
+    grade("").ends_with(0);
+    for student in ["ann", "bo"] {
+        let result = class.result("results", student);
+        assert_eq!(result["points"], 10, "{result}");
+        assert_eq!(result["report"]["labs"][0]["route"], "guided");
+    }
+
+    class
+        .copy
+        .edit("in/ann/src/tasks.rs", "left + right", "right + left");
+    grade("")
+        .ends_with(1)
+        .has("changed: ann: 10 of 10 points -> needs a look");
+    grade("--student ann --settle zero")
+        .ends_with(0)
+        .has("ann  0 of 10 points");
+}
+
+#[test]
 fn a_submission_is_not_graded_on_the_wrong_route() {
     let class = Class::new("route_guess");
     add_route(&class.copy);

@@ -4,7 +4,7 @@
 
 use crate::options::{ReportKind, Shard};
 use crate::submissions::pattern::Pattern;
-use crate::submissions::selection::Tries;
+use crate::submissions::selection::{Decision, Tries};
 use clap::{Args, Parser, Subcommand, value_parser};
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -118,6 +118,9 @@ pub struct Grade {
     /// Grade only this student, even if nothing has changed; a name or an ID; may be repeated
     #[arg(long, value_name = "WHO")]
     pub student: Vec<String>,
+    /// Decide the --student's row, which needs a look: grade the work as it is, or give 0 points
+    #[arg(long, value_name = "HOW", requires = "student")]
+    pub settle: Option<Decision>,
     /// Let an older or missing submission replace a stored result; without --student, for the whole class
     #[arg(long)]
     pub replace: bool,

@@ -124,8 +124,10 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     let plan = Plan {
         options,
         skeleton: &skeleton,
+        with_both_routes: &Skeleton::with_both_routes(workbook, &lab.name, options.route)?,
         stages: stages.clone(),
     };
+    plan.check_settle(&class, &absent)?;
     if options.dry_run {
         let store = Store::unlocked(out, uploads);
         return Ok(dry_run::print(&plan, course, &store, &class, &absent));

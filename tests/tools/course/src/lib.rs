@@ -37,7 +37,7 @@
 //!
 //! We never guess at a grade. If the files leave a question open, such as who sent an upload, the
 //! row gets a *doubt*, which is a message for the instructor. Its status is then "needs a look",
-//! and it stays out of the gradebooks.
+//! and it stays out of the gradebooks until the instructor fixes the cause or makes a *decision*.
 //!
 //! Later releases read stored results, so don't rename serialized fields or variants.
 //!

@@ -3,7 +3,7 @@
 
 use crate::args;
 use crate::submissions::pattern::Pattern;
-use crate::submissions::selection::Tries;
+use crate::submissions::selection::{Decision, Tries};
 use crate::syllabus::{self, Assignment, Syllabus};
 use lab_base::error::Error;
 use lab_core::names;
@@ -41,6 +41,7 @@ pub struct Grade {
     pub in_handout: bool,
     /// The value of each `--student`. If there are none, everyone is graded.
     pub students: Vec<String>,
+    pub settle: Option<Decision>,
     pub replace: bool,
     pub groups: bool,
 }
@@ -187,6 +188,7 @@ impl Grade {
             dry_run: args.dry_run,
             in_handout: args.in_handout,
             students: args.student,
+            settle: args.settle,
             replace: args.replace,
             groups: args.groups,
         })

@@ -266,23 +266,18 @@ impl Course {
     /// Finds the records that contradict the current roster or an earlier run. Returns a message
     /// for each, by its index in `records`.
     pub fn doubts(&self, records: &[Record]) -> BTreeMap<usize, String> {
+        let is_missing =
+            |record: &Record| record.status == Status::NothingHandedIn && record.counted.is_none();
         let mut doubts = BTreeMap::new();
         for (i, record) in records.iter().enumerate() {
             let identity = self.identities.get(&record.student);
-            let is_missing = record.status == Status::NothingHandedIn && record.counted.is_none();
-            if is_missing && identity.is_some_and(|identity| identity.has_submitted == Some(true)) {
+            if is_missing(record)
+                && identity.is_some_and(|identity| identity.has_submitted == Some(true))
+            {
                 doubts.insert(
                     i,
                     "the roster says that this student has submitted, but no files were found: \
                      download the submissions again"
-                        .to_string(),
-                );
-            }
-            if is_missing && record.uploads.is_empty() && self.handed_in.contains(&record.student) {
-                doubts.insert(
-                    i,
-                    "an earlier run had a submission from this student: grade it again, or \
-                     confirm the 0 with --replace --student NAME"
                         .to_string(),
                 );
             }
@@ -299,6 +294,21 @@ impl Course {
                      with this roster"
                 ),
             );
+        }
+        doubts.retain(|i, _| records[*i].decision.is_none());
+
+        // No decision covers an upload that arrived after it.
+        for (i, record) in records.iter().enumerate() {
+            if is_missing(record)
+                && record.uploads.is_empty()
+                && self.handed_in.contains(&record.student)
+            {
+                doubts.entry(i).or_insert_with(|| {
+                    "an earlier run had a submission from this student: grade it again, or \
+                     confirm the 0 with --replace --student NAME"
+                        .to_string()
+                });
+            }
         }
         doubts
     }

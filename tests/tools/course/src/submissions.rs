@@ -26,6 +26,7 @@ pub mod selection;
 pub mod skeleton;
 mod tree;
 
+use lab_core::workbook::checksums;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -121,6 +122,16 @@ pub struct Student {
 impl Student {
     pub fn has_uploads(&self) -> bool {
         !self.uploads.is_empty()
+    }
+
+    /// Returns a hash of the uploads' labels and contents.
+    pub fn digest(&self) -> String {
+        let uploads: Vec<_> = self
+            .uploads
+            .iter()
+            .map(|upload| (&upload.label, &upload.digest))
+            .collect();
+        checksums::hash_of(format!("{uploads:?}").as_bytes())
     }
 
     /// Marks the row as needing a look, because the upload `label` may be this student's work.

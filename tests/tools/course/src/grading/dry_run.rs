@@ -139,6 +139,7 @@ fn predict(
 /// points. That's how [`print_rows`] tells it from a record that's kept.
 fn predict_new(lab: &str, mut selection: Selection) -> (Record, Vec<String>) {
     let mut record = Record::new(lab, Vec::new(), Status::NothingHandedIn, String::new());
+    record.decision = selection.decision;
     let mut lines = Vec::new();
     match selection.outcome {
         Outcome::Grade(copies) => {
@@ -158,6 +159,12 @@ fn predict_new(lab: &str, mut selection: Selection) -> (Record, Vec<String>) {
         }
         Outcome::NoFiles => lines.push("nothing handed in".into()),
         Outcome::Undecided => {}
+        Outcome::Zero => {
+            lines.push("would give 0 points".into());
+            if !selection.copies.is_empty() {
+                record.status = Status::Graded;
+            }
+        }
     }
 
     if let Some(reason) = selection.doubt {

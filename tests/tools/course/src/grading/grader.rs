@@ -191,24 +191,16 @@ impl<'a> Grader<'a> {
         Ok(())
     }
 
-    /// Grades `work`. `name` says where in the student's uploads it was found.
-    pub fn grade(&self, name: String, mut work: Work) -> Result<Graded, Error> {
-        let problem = match self.skeleton.route_of(&work) {
-            Some(route) if self.skeleton.accepts(route) => None,
-            Some(route) => Some(format!(
-                "this work takes the {route} route, but the {} route is assigned",
-                route.other()
-            )),
-            None => Some("we can't tell from src/lib.rs which route this work takes".into()),
-        };
-        if let Some(reason) = problem {
-            let mut record = self.blank_record(Status::NeedsALook, reason);
-            record.counted = Some(name);
-            return Ok(record.into());
-        }
-
+    /// Grades `work`, which was completed from `skeleton`. `name` says where in the student's
+    /// uploads it was found.
+    pub fn grade(
+        &self,
+        name: String,
+        mut work: Work,
+        skeleton: &Skeleton,
+    ) -> Result<Graded, Error> {
         self.prepare()?;
-        let private_note = self.our_solution.find_in(&work, self.skeleton);
+        let private_note = self.our_solution.find_in(&work, skeleton);
         let mut notes: Vec<String> = selection::partial_note(&work).into_iter().collect();
         notes.extend(self.graded_tests.remove_from(&mut work));
         notes.extend(self.graded_tests.remove_referee_from(&mut work));

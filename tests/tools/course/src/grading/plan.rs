@@ -11,14 +11,18 @@ use crate::results::record::Record;
 use crate::results::store::{Arrival, REASSIGNED, Store};
 use crate::results::{Course, sources};
 use crate::submissions::Student;
-use crate::submissions::selection::{self, Outcome, Selection};
+use crate::submissions::selection::{self, Decision, Outcome, Selection};
 use crate::submissions::skeleton::Skeleton;
+use lab_base::error::Error;
+use lab_base::style;
 use lab_core::workbook::checksums;
 use lab_core::workbook::stage_set::StageSet;
 
 pub struct Plan<'a> {
     pub options: &'a Grade,
     pub skeleton: &'a Skeleton,
+    /// For the work that the instructor has accepted, which may be on the other route.
+    pub with_both_routes: &'a Skeleton,
     pub stages: StageSet,
 }
 
@@ -47,7 +51,9 @@ impl Plan<'_> {
             stored => stored.ok(),
         };
 
-        let mut selection = selection::select(student, self.skeleton, self.options.tries);
+        let decision = self.decision(student, stored.as_ref());
+        let skeleton = self.skeleton_for(decision);
+        let mut selection = selection::select(student, skeleton, self.options.tries);
         let latest = student.uploads.iter().map(|upload| upload.sequence).max();
         let arrival = Arrival {
             uploads: student
@@ -59,8 +65,9 @@ impl Plan<'_> {
             is_nothing: matches!(selection.outcome, Outcome::NoFiles | Outcome::Unchanged(_)),
         };
 
+        let is_confirmed = self.options.replace || self.options.settle.is_some();
         let stored = match stored {
-            Some(old) if !self.options.replace => {
+            Some(old) if !is_confirmed => {
                 if store.is_reassigned(&old, &arrival) {
                     selection.doubt = Some(REASSIGNED.into());
                 } else if let Some(reason) = store.reason_to_keep(&old, &arrival) {
@@ -71,10 +78,13 @@ impl Plan<'_> {
             }
             other => other,
         };
+        if let Some(decision) = decision {
+            selection.settle(decision);
+        }
 
         // Either the instructor confirmed that there's no submission, or it went to another row.
         let had_uploads = stored.as_ref().is_some_and(|old| !old.uploads.is_empty());
-        if !student.has_uploads() && (self.options.replace || had_uploads) {
+        if !student.has_uploads() && (is_confirmed || had_uploads) {
             course.handed_in.remove(&student.name);
         }
         Step::Write {
@@ -82,6 +92,47 @@ impl Plan<'_> {
             arrival,
             stored,
         }
+    }
+
+    /// Returns what the instructor has decided about these uploads, in this run or an earlier one.
+    fn decision(&self, student: &Student, stored: Option<&Record>) -> Option<Decision> {
+        let is_withdrawn = self.options.replace && !self.options.replaces_all();
+        let earlier = stored.filter(|old| !is_withdrawn && old.digest == Some(student.digest()));
+        self.options.settle.or(earlier.and_then(|old| old.decision))
+    }
+
+    pub fn skeleton_for(&self, decision: Option<Decision>) -> &Skeleton {
+        match decision {
+            Some(Decision::Accept) => self.with_both_routes,
+            Some(Decision::Zero) | None => self.skeleton,
+        }
+    }
+
+    /// Fails if `--settle` names a row that has nothing to decide, or whose uploads this run lacks.
+    /// `absent` holds the named rows that only earlier runs know about.
+    pub fn check_settle(&self, class: &[Student], absent: &[Student]) -> Result<(), Error> {
+        if self.options.settle.is_none() {
+            return Ok(());
+        }
+        for student in class.iter().chain(absent) {
+            let labels = student.uploads.iter().map(|upload| &upload.label);
+            let is_absent = absent.iter().any(|row| row.name == student.name);
+            let reason = match Record::read(&self.options.output.dir, &student.name) {
+                Err(reason) => reason,
+                Ok(old)
+                    if !old.needs_a_look() && !old.has_open_doubt() && old.decision.is_none() =>
+                {
+                    "it doesn't need a look. Adjust its points in your gradebook".into()
+                }
+                Ok(old) if is_absent || !labels.eq(&old.uploads) => {
+                    "it's about other files. Name the download that it was graded from".into()
+                }
+                Ok(_) => continue,
+            };
+            let message = format!("cannot settle the row of {}: {reason}", student.name);
+            return Err(Error::Usage(style::visible(&message)));
+        }
+        Ok(())
     }
 
     /// Returns true if `stored` is reusable, still has its sources on disk, and is for exactly
@@ -127,6 +178,7 @@ impl Plan<'_> {
             &selection.copies,
             &selection.notes,
             &selection.doubt,
+            selection.decision,
         );
 
         let mut content = format!("{settings} {metadata:?}").into_bytes();

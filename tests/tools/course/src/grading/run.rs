@@ -9,7 +9,8 @@ use crate::options::Grade;
 use crate::results::record::{self, Graded, Record, Status};
 use crate::results::store::{Arrival, Store};
 use crate::results::{Course, sources};
-use crate::submissions::selection::{Outcome, Selection};
+use crate::submissions::selection::{Decision, Outcome, Selection};
+use crate::submissions::skeleton::Skeleton;
 use crate::submissions::{Student, Upload, digest};
 use crate::text::print_escaped;
 use lab_base::error::Error;
@@ -187,9 +188,10 @@ impl<'a> Run<'a> {
             .by_inputs
             .get(&inputs)
             .and_then(|member| Graded::read(out, member));
+        let decision = selection.decision;
         let mut graded = match group_result {
             Some(graded) => graded,
-            None => grade_selection(self.grader, selection)?,
+            None => grade_selection(self.grader, selection, self.plan.skeleton_for(decision))?,
         };
 
         let record = &mut graded.record;
@@ -203,6 +205,19 @@ impl<'a> Run<'a> {
         record.tests = tests;
         record.had_work = false;
         record.set_doubt(None);
+        record.digest = Some(student.digest());
+        record.decision = decision;
+
+        // Running the tests can raise doubts too. The instructor only accepted the points that the
+        // stored result has, and not whatever a later problem with the machine leaves of them.
+        let has_known_points = record.report.is_some()
+            && stored
+                .as_ref()
+                .is_some_and(|old| old.report.is_some() && old.points == record.points);
+        if decision == Some(Decision::Accept) && record.needs_a_look() && has_known_points {
+            record.status = Status::Graded;
+            record.is_final = true;
+        }
 
         self.store.prepare_to_replace(stored.as_ref(), record)?;
         save_sources(record)?;
@@ -239,7 +254,11 @@ fn files_by_copy(selection: &Selection) -> BTreeMap<String, Files> {
 
 /// Grades each selected copy, and returns the best result with the selection's doubt and notes
 /// added.
-fn grade_selection(grader: &Grader, selection: Selection) -> Result<Graded, Error> {
+fn grade_selection(
+    grader: &Grader,
+    selection: Selection,
+    skeleton: &Skeleton,
+) -> Result<Graded, Error> {
     let nothing =
         |reason: String| Graded::from(grader.blank_record(Status::NothingHandedIn, reason));
     let undecided = || Graded::from(grader.blank_record(Status::NeedsALook, String::new()));
@@ -247,7 +266,7 @@ fn grade_selection(grader: &Grader, selection: Selection) -> Result<Graded, Erro
         Outcome::Grade(copies) => {
             let mut tries = Vec::new();
             for (name, work) in copies {
-                tries.push(grader.grade(name, work)?);
+                tries.push(grader.grade(name, work, skeleton)?);
             }
             tries
                 .into_iter()
@@ -264,6 +283,8 @@ fn grade_selection(grader: &Grader, selection: Selection) -> Result<Graded, Erro
             grader.lab.name
         )),
         Outcome::Undecided => undecided(),
+        Outcome::Zero if selection.copies.is_empty() => nothing(String::new()),
+        Outcome::Zero => Graded::from(grader.blank_record(Status::Graded, String::new())),
     };
 
     let record = &mut graded.record;

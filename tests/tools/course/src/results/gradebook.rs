@@ -508,6 +508,10 @@ fn build(
             leave_out("needs a look");
             continue;
         }
+        if identity.is_unmatched && record.decision.is_some() {
+            leave_out("isn't on the roster");
+            continue;
+        }
         if grades.outdated.contains(student) {
             leave_out("graded with earlier tests or options");
             continue;

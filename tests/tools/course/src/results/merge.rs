@@ -507,11 +507,19 @@ fn import_result(
         let replaced = store
             .has_replaced(stored, &new)
             .then_some("a later run replaced the part's result");
+        // A part from CI doesn't know what the instructor has decided.
+        let is_same_question = new.needs_a_look() && new.digest == stored.digest;
+        let settled =
+            (stored.decision.is_some() && is_same_question).then_some("you settled this row");
         if store.is_reassigned(stored, &arrival) {
             new.status = Status::NeedsALook;
             new.note = REASSIGNED.into();
             is_edited = true;
-        } else if let Some(reason) = store.reason_to_keep(stored, &arrival).or(replaced) {
+        } else if let Some(reason) = store
+            .reason_to_keep(stored, &arrival)
+            .or(replaced)
+            .or(settled)
+        {
             print_escaped(&format!(
                 "{row}  {} (kept: {reason})\n",
                 stored.describe_outcome()

@@ -11,6 +11,7 @@
 use super::{autograders, feedback};
 use crate::options::{Output, ReportKind};
 use crate::submissions::Sequence;
+use crate::submissions::selection::Decision;
 use lab_base::error::Error;
 use lab_core::workbook::durable;
 use lab_core::workbook::points::Points;
@@ -77,6 +78,12 @@ pub struct Record {
     /// The labels of the student's uploads.
     #[serde(default)]
     pub uploads: Vec<String>,
+    /// A hash of those uploads, from [`Student::digest`](crate::submissions::Student::digest).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub digest: Option<String>,
+    /// What the instructor decided. It holds for as long as the uploads stay the same.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub decision: Option<Decision>,
     /// The name of each copy of the lab that was found in the uploads.
     pub tries: Vec<String>,
     /// The copy whose points count. With "nothing handed in", it's the unchanged copy, if there was
@@ -147,6 +154,8 @@ impl Record {
             max: stages.iter().map(|stage| stage.max).sum(),
             stages,
             uploads: Vec::new(),
+            digest: None,
+            decision: None,
             tries: Vec::new(),
             counted: None,
             seconds: 0.0,

@@ -53,9 +53,17 @@ impl Course {
             output.dir.join("course.csv").display()
         ));
 
+        let needs_a_look = records.iter().any(Record::needs_a_look);
+        if needs_a_look {
+            style::put(
+                "to settle a row that needs a look, grade with `--student NAME --settle accept` or \
+                 `--settle zero`\n",
+            );
+        }
+
         warn_about_stale_gradebooks(output);
         let is_complete = self.write_gradebooks(output, &records)?;
-        Ok(is_complete && !records.iter().any(Record::needs_a_look))
+        Ok(is_complete && !needs_a_look)
     }
 
     /// Writes `course.csv`.

@@ -11,6 +11,7 @@ use super::left_out::{Kind, LeftOut};
 use super::skeleton::{OWN_TESTS, Skeleton, Work};
 use crate::text::listed;
 use lab_core::source::learner_sources::Files;
+use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
 /// Which of several tries counts.
@@ -20,6 +21,14 @@ pub enum Tries {
     Best,
 }
 
+/// How the instructor settles a row that needs a look.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Decision {
+    Accept,
+    Zero,
+}
+
 pub struct Selection {
     pub outcome: Outcome,
     /// The names of all copies, oldest first as far as we know.
@@ -27,6 +36,28 @@ pub struct Selection {
     pub notes: Vec<String>,
     /// Why the row needs a look, whatever its points are.
     pub doubt: Option<String>,
+    pub decision: Option<Decision>,
+}
+
+impl Selection {
+    /// Turns the doubt into a note, unless there's no copy that could be accepted.
+    pub fn settle(&mut self, decision: Decision) {
+        self.decision = Some(decision);
+        let note = match (decision, &self.outcome) {
+            (Decision::Accept, Outcome::Undecided) => {
+                self.notes
+                    .push("this can't be accepted, because no copy could be graded".into());
+                return;
+            }
+            (Decision::Accept, _) => "the instructor accepted this submission",
+            (Decision::Zero, _) => {
+                self.outcome = Outcome::Zero;
+                "the instructor decided on 0 points"
+            }
+        };
+        self.notes.splice(..0, self.doubt.take());
+        self.notes.push(note.into());
+    }
 }
 
 pub enum Outcome {
@@ -37,6 +68,8 @@ pub enum Outcome {
     NoFiles,
     /// There's nothing to grade until the instructor has resolved [`Selection::doubt`].
     Undecided,
+    /// The instructor has decided on 0 points.
+    Zero,
 }
 
 /// What we have to tell the instructor. Only a doubt makes the row need a look.
@@ -97,6 +130,7 @@ pub fn select(student: &Student, skeleton: &Skeleton, tries: Tries) -> Selection
         copies: names,
         notes,
         doubt: (!doubts.is_empty()).then(|| doubts.join("; ")),
+        decision: None,
     }
 }
 
@@ -112,9 +146,9 @@ fn choose(
     let outcome = match tries {
         Tries::Last => {
             left_out.retain(|file| !copies.iter().any(|copy| copy.replaces(file)));
-            choose_last(copies, remarks)
+            choose_last(copies, skeleton, remarks)
         }
-        Tries::Best => choose_all(copies, remarks),
+        Tries::Best => choose_all(copies, skeleton, remarks),
     };
     if let Outcome::Grade(chosen) = &outcome {
         remarks
@@ -271,7 +305,7 @@ fn is_last(copy: &LabCopy, all: &[LabCopy]) -> bool {
     all.iter().all(|other| supersedes(copy, other))
 }
 
-fn choose_last(mut copies: Vec<LabCopy>, remarks: &mut Remarks) -> Outcome {
+fn choose_last(mut copies: Vec<LabCopy>, skeleton: &Skeleton, remarks: &mut Remarks) -> Outcome {
     let Some(i) = copies.iter().rposition(|copy| is_last(copy, &copies)) else {
         let describe = |copy: &LabCopy| match &copy.work {
             Ok(_) => copy.name.clone(),
@@ -286,11 +320,11 @@ fn choose_last(mut copies: Vec<LabCopy>, remarks: &mut Remarks) -> Outcome {
     };
 
     let copy = copies.swap_remove(i);
-    choose_all(vec![copy], remarks)
+    choose_all(vec![copy], skeleton, remarks)
 }
 
-/// Chooses every readable copy, except for duplicates.
-fn choose_all(copies: Vec<LabCopy>, remarks: &mut Remarks) -> Outcome {
+/// Chooses every readable copy that's on an allowed route, except for duplicates.
+fn choose_all(copies: Vec<LabCopy>, skeleton: &Skeleton, remarks: &mut Remarks) -> Outcome {
     if !copies.iter().any(|copy| is_last(copy, &copies)) {
         remarks.notes.push(format!(
             "the best of these copies counts: {}",
@@ -300,7 +334,10 @@ fn choose_all(copies: Vec<LabCopy>, remarks: &mut Remarks) -> Outcome {
 
     let mut readable: Vec<(String, Work)> = Vec::new();
     for copy in copies {
-        match copy.work {
+        match copy
+            .work
+            .and_then(|work| skeleton.check_route(&work).map(|()| work))
+        {
             Ok(work) => {
                 readable.retain(|(_, old)| !(work.covers(old) && old.covers(&work)));
                 readable.push((copy.name, work));

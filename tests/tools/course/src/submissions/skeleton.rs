@@ -46,6 +46,7 @@ pub struct Skeleton {
     pub whole_files: BTreeSet<PathBuf>,
     /// Our `lib.rs` with both routes, even if only one was handed out.
     full_library: String,
+    handed_out_library: String,
     other_labs: Vec<String>,
     /// The workbook's directories in which we don't look for work on this lab, such as `tests/sim`.
     pub provided_dirs: BTreeSet<String>,
@@ -85,6 +86,7 @@ impl Skeleton {
             .map(|(path, text)| (path.clone(), function_names(text)));
         Ok(Skeleton {
             lab: lab.to_string(),
+            handed_out_library: library(&files).into(),
             files,
             withheld: route.map_or_default(|route| route.other().own_files(&sources)),
             guided_files: Route::Guided.own_files(&sources),
@@ -95,6 +97,21 @@ impl Skeleton {
             functions: functions.collect(),
             earlier_releases: Skeletons::read(&workbook.root)?,
         })
+    }
+
+    /// Derives starter code that allows both routes, and has the `preferred` one on.
+    pub fn with_both_routes(
+        workbook: &Workbook,
+        lab: &str,
+        preferred: Option<Route>,
+    ) -> Result<Skeleton, Error> {
+        let mut skeleton = Skeleton::new(workbook, lab, preferred)?;
+        skeleton.withheld.clear();
+        if let Some(switched) = preferred.and_then(|route| route.switch_on(&skeleton.full_library))
+        {
+            skeleton.files.insert(LIBRARY.into(), switched.into_bytes());
+        }
+        Ok(skeleton)
     }
 
     /// Returns the starter files that the class got.
@@ -112,16 +129,32 @@ impl Skeleton {
     }
 
     /// Returns the route that `work` is on, or `None` if we can't tell.
-    pub fn route_of(&self, work: &Work) -> Option<Route> {
+    fn route_of(&self, work: &Work) -> Option<Route> {
         Route::detect(&library(&work.files), &self.full_library)
     }
 
-    /// Switches the whole route on if that's what a student without a `lib.rs` worked on. Adds a
+    /// Fails with a message for the instructor unless students may take the route of `work`.
+    pub fn check_route(&self, work: &Work) -> Result<(), String> {
+        let route = self
+            .route_of(work)
+            .ok_or("we can't tell from src/lib.rs which route this work takes")?;
+        if self.accepts(route) {
+            return Ok(());
+        }
+        Err(format!(
+            "this work takes the {route} route, but the {} route is assigned",
+            route.other()
+        ))
+    }
+
+    /// Switches to the route that a student without a `lib.rs` worked on, if it's allowed. Adds a
     /// doubt if the work may be on the route that's off.
     fn settle_route(&self, work: &mut Work) {
         if work.is_partial()
-            && self.has_work_on(Route::Whole, work)
-            && let Some(switched) = Route::Whole.switch_on(&library(&self.files))
+            && let Some(route) = [Route::Whole, Route::Guided]
+                .into_iter()
+                .find(|route| self.has_work_on(*route, work))
+            && let Some(switched) = route.switch_on(&library(&self.files))
         {
             work.files.insert(LIBRARY.into(), switched.into_bytes());
         }
@@ -130,7 +163,7 @@ impl Skeleton {
         let submitted = library(&work.files);
         if self.route_of(work).is_none()
             && Route::candidates(&submitted, &self.full_library).is_empty()
-            && let Some(route) = Route::detect(&submitted, &library(&self.files))
+            && let Some(route) = Route::detect(&submitted, &self.handed_out_library)
         {
             let marked = block::copy(&block::empty(route), &submitted, route);
             work.files.insert(LIBRARY.into(), marked.into_bytes());
