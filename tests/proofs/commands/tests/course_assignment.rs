@@ -33,6 +33,24 @@ fn only_the_assigned_stages_and_their_hidden_tests_count() {
 }
 
 #[test]
+fn a_missed_bug_has_its_title_and_no_command_that_a_handout_cannot_run() {
+    let class = Class::new("assignment_missed_bug");
+    class.hand_in("ann/src/lib.rs", &class.reference());
+    class.hand_in("bo/src/lib.rs", &class.doing("assert!(left < 1);"));
+    class
+        .grade("--no-sandbox")
+        .has("2 of 2  their own tests miss the bug T2: ");
+
+    let feedback = |name: &str| {
+        class
+            .copy
+            .read(&format!("results/students/{name}/feedback.html"))
+    };
+    assert!(!feedback("ann").contains("cargo lab test"));
+    assert!(feedback("bo").contains("yourself: <code>cargo lab test toy 1"));
+}
+
+#[test]
 fn a_handout_names_and_counts_its_stages() {
     let copy = Copy::of_the_workbook("assignment_handout");
     let root = copy.root.with_file_name("assignment_handout_out");
@@ -44,7 +62,10 @@ fn a_handout_names_and_counts_its_stages() {
     copy.lab(&format!("{handout} --stages 1")).ends_with(0);
     let student = Copy { root };
     assert!(student.read("README.md").contains("is stage 1 of"));
-    student.lab("list").has("0 of 20 points   not assigned");
+    student
+        .lab("list")
+        .has("0 of 1 stages done · 0/10 points")
+        .has("0 of 20 points   not assigned");
     student.write(
         "labs/toy/src/lib.rs",
         &copy.read("solutions/toy/src/lib.rs"),

@@ -2,6 +2,7 @@
 
 use crate::support::{Copy, Said};
 use lab_core::workbook::{Workbook, standing};
+use lab_source::route::Route;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -547,6 +548,63 @@ fn stray_files_stay_out_of_a_real_handout_and_an_own_lab_goes_in_whole() {
         "# Our introduction\n"
     );
     fs::remove_dir_all(student.root).unwrap();
+}
+
+#[test]
+fn a_real_handout_only_describes_the_assigned_route_and_the_help_that_it_has() {
+    let copy = real_workbook("handout_real_routes");
+    let labs = ["raft", "two-phase-commit"];
+    for route in [Route::Guided, Route::Whole] {
+        let to = std::env::temp_dir().join(format!("{route}-handout-{}", std::process::id()));
+        let mut command = copy.command(&format!("course handout --yes --route {route}"));
+        Said::of(command.arg(&to).args(labs).output().unwrap()).ends_with(0);
+        let student = Copy { root: to };
+        student.lab("check links").ends_with(0);
+        assert!(
+            student
+                .read("README.md")
+                .contains(&format!("`raft`, your course takes the {route} route"))
+        );
+        for page in ["how-to-work", "simulator"] {
+            let text = student.read(&format!("book/src/{page}.md"));
+            for phrase in ["cargo lab route", "our version of", "Our version"] {
+                assert!(!text.contains(phrase), "{page}: {phrase}");
+            }
+        }
+
+        let ours = Workbook::at(copy.root.clone()).unwrap();
+        let other: &[&str] = match route {
+            Route::Guided => &["whole route", "your brief", "40 hours"],
+            Route::Whole => &[
+                "on the guided route",
+                "26 hours",
+                "14 hours",
+                "leaves out this part",
+            ],
+        };
+        for name in labs {
+            let mut tasks = Vec::new();
+            for entry in fs::read_dir(student.path(&format!("book/src/{name}"))).unwrap() {
+                let path = entry.unwrap().path();
+                let text = fs::read_to_string(&path).unwrap();
+                for phrase in other.iter().chain(&["cargo lab route", "{#routes}"]) {
+                    assert!(!text.contains(phrase), "{path:?}: {phrase}");
+                }
+                let headings = text
+                    .lines()
+                    .filter_map(|line| line.strip_prefix("### Task "));
+                tasks.extend(headings.map(|rest| rest.split(':').next().unwrap().to_string()));
+            }
+
+            let lab = ours.read_lab(name, route).unwrap();
+            let mut assigned =
+                Vec::from_iter(lab.stages.iter().flat_map(|stage| stage.tasks.clone()));
+            assigned.sort();
+            tasks.sort();
+            assert_eq!(tasks, assigned, "{name} {route}");
+        }
+        fs::remove_dir_all(student.root).unwrap();
+    }
 }
 
 #[test]

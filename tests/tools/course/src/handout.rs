@@ -199,7 +199,14 @@ impl Handout<'_> {
             .all_labs()
             .filter(|lab| !self.labs.contains(*lab))
             .collect();
-        withheld::remove(dest, options.designs, &absent)?;
+        let routes = self
+            .workbook
+            .labs
+            .iter()
+            .filter(|lab| lab.has_routes() && self.labs.contains(&lab.name))
+            .map(|lab| (lab.name.as_str(), self.routes.get(&lab.name).copied()))
+            .collect();
+        withheld::remove(dest, options.designs, &absent, &routes)?;
         spoilers::remove(self.workbook, dest, &self.with_reference, options)?;
 
         self.write_readme()?;
@@ -225,7 +232,7 @@ impl Handout<'_> {
             .iter()
             .filter(|lab| self.labs.contains(&lab.name))
             .collect();
-        let readme = readme::render(&self.dest, &labs, &self.assignments);
+        let readme = readme::render(&self.dest, &labs, &self.assignments, &self.routes);
         write_text(&self.dest.join("README.md"), &readme)
     }
 

@@ -67,6 +67,9 @@ pub struct Course {
     /// The book's page for each stage.
     #[serde(default)]
     pub chapters: BTreeMap<u32, String>,
+    /// The bugs that students' own tests can catch, by the name that their results have in a report.
+    #[serde(default)]
+    pub bugs: BTreeMap<String, String>,
     /// Empty in the results of release 0.1.0.
     #[serde(default)]
     pub conditions: Conditions,

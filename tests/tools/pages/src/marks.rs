@@ -16,6 +16,9 @@ use std::ops::Range;
 pub const DESIGN: &str = "design";
 /// Marks text that's only useful with a reference solution, such as a command that runs it.
 pub const REFERENCE: &str = "reference";
+/// Marks text for readers who can choose their route. Text for only one route is marked with that
+/// route's name.
+pub const ROUTES: &str = "routes";
 
 /// Returns true if `<!-- authors -->` is on a line of its own, which means that the whole page is
 /// for authors or instructors.

@@ -57,6 +57,12 @@ impl Assignments {
         self.due = next.due;
     }
 
+    /// Returns true if the stage's points count, in the lab's latest assignment or an earlier one.
+    pub fn counts(&self, lab: &str, stage: u32) -> bool {
+        let has_stage = |stages: &StageSet| stages.contains(stage);
+        self.current.get(lab).is_none_or(has_stage) || self.earlier.get(lab).is_some_and(has_stage)
+    }
+
     /// Returns the label to show next to a stage in the list of stages, if it needs one.
     pub fn label(&self, lab: &str, stage: u32) -> Option<&'static str> {
         if self.current.get(lab)?.contains(stage) {
@@ -64,11 +70,7 @@ impl Assignments {
             return is_due.then_some("due now");
         }
 
-        let was_assigned = self
-            .earlier
-            .get(lab)
-            .is_some_and(|stages| stages.contains(stage));
-        (!was_assigned).then_some("not assigned")
+        (!self.counts(lab, stage)).then_some("not assigned")
     }
 
     /// Returns a line such as "Due now: week-2, stages 1-4 of `lock`, by 16 October".

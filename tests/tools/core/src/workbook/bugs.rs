@@ -42,7 +42,7 @@ impl Bug {
     }
 
     /// Returns the name of the result that says whether the learner's tests caught this bug.
-    pub(crate) fn test_name(&self) -> String {
+    pub fn test_name(&self) -> String {
         format!("mine::{}", self.id)
     }
 }

@@ -19,7 +19,8 @@ pub fn stage_points(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: 
 }
 
 /// Returns a summary such as "3 of 44 stages done · 45/1000 points", followed by any finished
-/// stages that are failing now. On the short course, it reports steps instead.
+/// stages that are failing now. In a handout, only the assigned stages count. On the short course,
+/// it reports steps instead.
 pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
     if !workbook.steps.is_empty() {
         return short_course_summary(workbook, progress);
@@ -31,13 +32,15 @@ pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
             .iter()
             .flat_map(|lab| lab.stages.iter().map(move |stage| (lab, stage)))
     };
-    let done = stages()
+    let assignments = &workbook.catalogue.assignments;
+    let assigned = || stages().filter(|(lab, stage)| assignments.counts(&lab.name, stage.number()));
+    let done = assigned()
         .filter(|(lab, stage)| progress.is_done(&lab.name, stage))
         .count();
-    let earned: Points = stages()
+    let earned: Points = assigned()
         .map(|(lab, stage)| stage_points(workbook, progress, lab, stage))
         .sum();
-    let max: Points = workbook.labs.iter().map(Lab::points).sum();
+    let max: Points = assigned().map(|(_, stage)| stage.points()).sum();
 
     let failing: Vec<String> = stages()
         .filter(|(lab, stage)| progress.has_regressed(&lab.name, stage))
@@ -51,7 +54,7 @@ pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
 
     format!(
         "{done} of {} stages done · {}/{max} points{failing}",
-        stages().count(),
+        assigned().count(),
         earned.in_hundredths()
     )
 }

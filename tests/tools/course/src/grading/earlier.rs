@@ -14,7 +14,7 @@ use crate::submissions::pattern::Pattern;
 use crate::submissions::selection::Tries;
 use lab_base::error::Error;
 use lab_core::workbook::stage_set::StageSet;
-use lab_core::workbook::{Workbook, standing};
+use lab_core::workbook::{Workbook, bugs, checksums, standing};
 
 /// Fills in `--seed-key`, `--names`, `--route` and `--tries` from the earlier run, where this command
 /// line omits them. Returns a description of what's inherited, for the instructor.
@@ -99,6 +99,16 @@ pub fn build_course(
         .stages
         .iter()
         .map(|stage| (stage.number(), standing::page(lab, stage)));
+    // A handout's bugs don't have their diffs, so they can't be read.
+    let bugs = if checksums::is_handed_out(&workbook.root) {
+        Vec::new()
+    } else {
+        bugs::read_bugs(&workbook.graded_folder(&lab.name), lab)?
+    };
+    let titles = bugs
+        .into_iter()
+        .filter(|bug| bug.mine)
+        .map(|bug| (bug.test_name(), format!("{}: {}", bug.id, bug.title)));
     let dependencies = handout::references_of(workbook, &options.lab)?;
 
     let mut course = Course {
@@ -106,6 +116,7 @@ pub fn build_course(
         lab: options.lab.clone(),
         stages,
         chapters: chapters.collect(),
+        bugs: titles.collect(),
         conditions: Conditions::new(workbook, options, dependencies, has_roster)?,
         shard: options.shard,
         assignment: name.cloned(),

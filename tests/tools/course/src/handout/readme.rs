@@ -2,12 +2,19 @@
 //! commands that students don't get.
 
 use lab_core::workbook::assignments::Assignments;
-use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::manifest::{Lab, WHOLE_INTRODUCTION};
+use lab_source::route::Route;
+use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Returns the README for the handout at `root`. Its examples use the lab that's due, or else the
 /// first of `labs`.
-pub fn render(root: &Path, labs: &[&Lab], assignments: &Assignments) -> String {
+pub fn render(
+    root: &Path,
+    labs: &[&Lab],
+    assignments: &Assignments,
+    routes: &BTreeMap<String, Route>,
+) -> String {
     let due = assignments.due.as_ref();
     let lab_name = match due {
         Some(due) => &due.lab,
@@ -21,6 +28,16 @@ pub fn render(root: &Path, labs: &[&Lab], assignments: &Assignments) -> String {
     let rows: String = labs
         .iter()
         .map(|lab| format!("| `{}` | {} | {} |\n", lab.name, lab.title, lab.real))
+        .collect();
+    let routes: String = routes
+        .iter()
+        .map(|(lab, route)| match route {
+            Route::Guided => format!("In `{lab}`, your course takes the guided route.\n\n"),
+            Route::Whole => format!(
+                "In `{lab}`, your course takes the whole route, so start with \
+                 [its introduction](book/src/{lab}/{WHOLE_INTRODUCTION}).\n\n"
+            ),
+        })
         .collect();
     let assignment = stages.map_or(String::new(), |stages| {
         let stage_list = stages.describe();
@@ -55,7 +72,7 @@ This is your course's copy of the workbook. Your instructor has the reference so
 {headline}| lab | pattern | real system |
 |---|---|---|
 {rows}
-## Start
+{routes}## Start
 
 Install [Rust](https://rustup.rs) and a C linker. Then run `cargo lab` in this directory. It \
 opens the book in your browser, shows the
@@ -109,6 +126,7 @@ mod tests {
                 &root,
                 &[workbook.lab(lab).unwrap()],
                 &Assignments::default(),
+                &BTreeMap::new(),
             )
         };
         assert!(readme("lock").contains("mine.rs`. They run against our bugs"));

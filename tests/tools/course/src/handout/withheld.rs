@@ -4,14 +4,17 @@
 //! solution, so it's always removed. [`DESIGN`] text and the collapsed "Our solution" sections
 //! describe that solution, and only stay with `--designs`. Even then, they lose the code that their
 //! `{{#solution …}}` directives show.
+//!
+//! If a route is assigned, the text about the other one is removed, along with the [`ROUTES`] text.
 
 use super::pages::files_shown_by;
 use super::write_text;
 use lab_base::error::Error;
 use lab_base::portable::read_text;
 use lab_pages::markdown;
-use lab_pages::marks::{self, DESIGN, REFERENCE};
-use std::collections::BTreeSet;
+use lab_pages::marks::{self, DESIGN, REFERENCE, ROUTES};
+use lab_source::route::Route;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
@@ -19,13 +22,21 @@ const LEFT_OUT: &str = "*This copy of the workbook leaves out the description of
 const CODE_LEFT_OUT: &str = "*This copy of the workbook leaves out our code.*";
 
 /// Rewrites the pages of the handout at `dest`, and deletes the book's files that only the removed
-/// text showed, such as traces and diagrams.
-pub fn remove(dest: &Path, keeps_designs: bool, absent_labs: &[&str]) -> Result<(), Error> {
+/// text showed, such as traces and diagrams. `routes` has each of the handout's labs that has two
+/// routes, with the assigned one.
+pub fn remove(
+    dest: &Path,
+    keeps_designs: bool,
+    absent_labs: &[&str],
+    routes: &BTreeMap<&str, Option<Route>>,
+) -> Result<(), Error> {
     let mut used_before = BTreeSet::new();
     let mut still_used = BTreeSet::new();
     for page in markdown::pages(dest, &["book/src", "labs"])? {
         let text = read_text(&page)?;
-        let mut changed = without_reference_commands(&without_marked(&text, REFERENCE, ""));
+        let relative = page.strip_prefix(dest).unwrap_or(&page);
+        let mut changed = without_other_routes(&text, relative, routes);
+        changed = without_reference_commands(&without_marked(&changed, REFERENCE, ""));
         if !keeps_designs {
             changed = without_solution_sections(&without_marked(&changed, DESIGN, LEFT_OUT));
         }
@@ -35,7 +46,6 @@ pub fn remove(dest: &Path, keeps_designs: bool, absent_labs: &[&str]) -> Result<
             write_text(&page, &changed)?;
         }
 
-        let relative = page.strip_prefix(dest).unwrap_or(&page);
         used_before.extend(files_shown_by(relative, &text));
         still_used.extend(files_shown_by(relative, &changed));
     }
@@ -47,6 +57,23 @@ pub fn remove(dest: &Path, keeps_designs: bool, absent_labs: &[&str]) -> Result<
         }
     }
     Ok(())
+}
+
+/// Removes what the page at `path` says about routes that students can't take. A page outside a
+/// lab's directory keeps its [`ROUTES`] text as long as any lab leaves a choice.
+fn without_other_routes(page: &str, path: &Path, routes: &BTreeMap<&str, Option<Route>>) -> String {
+    let of_lab = routes
+        .iter()
+        .find(|(lab, _)| path.starts_with(Path::new("book/src").join(lab)));
+    match of_lab {
+        Some((_, Some(route))) => without_marked(
+            &without_marked(page, ROUTES, ""),
+            &route.other().to_string(),
+            "",
+        ),
+        _ if routes.values().any(Option::is_none) => page.to_string(),
+        _ => without_marked(page, ROUTES, ""),
+    }
 }
 
 /// Removes the text that has the marker `name`. If it starts on its own line, `note` takes its

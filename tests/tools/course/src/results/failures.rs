@@ -46,7 +46,11 @@ pub fn summarize(course: &Course, records: &[Record]) -> String {
              most often:\n"
         );
         for (name, failed) in tests.iter().take(MAX_TESTS_PER_STAGE) {
-            text += &format!("  {failed} of {}  {name}\n", graded.len());
+            let label = match course.bugs.get(*name) {
+                Some(bug) => &format!("their own tests miss the bug {bug}"),
+                None => *name,
+            };
+            text += &format!("  {failed} of {}  {label}\n", graded.len());
         }
     }
     text

@@ -139,14 +139,25 @@ fn write_stage(page: &mut String, record: &Record, result: &StageResult) {
         previous = Some(test);
     }
 
-    let which = if result.tests.iter().any(is_hidden) {
-        "the tests that are not hidden"
-    } else {
+    page.push_str("</ul>\n");
+
+    // A handout has neither the hidden tests nor the solution that a student's own tests need.
+    let (withheld, public): (Vec<_>, Vec<_>) = result
+        .tests
+        .iter()
+        .filter(|test| test.verdict != Verdict::Passed)
+        .partition(|test| is_hidden(test) || test.is_own());
+    if public.is_empty() {
+        return;
+    }
+    let which = if withheld.is_empty() {
         "these tests yourself"
+    } else {
+        "the stage's regular tests"
     };
     let _ = writeln!(
         page,
-        "</ul>\n<p>To run {which}: <code>cargo lab test {lab} {number}</code></p>"
+        "<p>To run {which}: <code>cargo lab test {lab} {number}</code></p>"
     );
 }
 
