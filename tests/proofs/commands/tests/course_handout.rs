@@ -257,6 +257,27 @@ fn a_solution_that_is_still_due_is_not_handed_out() {
 }
 
 #[test]
+fn a_student_can_still_grade_a_lab_whose_reference_was_revealed() {
+    let copy = Copy::of_the_workbook("handout_revealed");
+    copy.edit(
+        "tests/graded/nasty/Cargo.toml",
+        "[dev-dependencies]",
+        "[dependencies]\ntoy-solution = { path = \"../../../solutions/toy\" }\n\n[dev-dependencies]",
+    );
+    let root = copy.root.with_file_name("handout_revealed_out");
+    let _ = fs::remove_dir_all(&root);
+    copy.lab("course handout ../handout_revealed_out toy nasty --yes")
+        .ends_with(0);
+
+    let student = Copy { root };
+    student.write(
+        "labs/toy/src/lib.rs",
+        &student.read("solutions/toy/src/lib.rs"),
+    );
+    student.lab("grade toy").ends_with(1).has("27 of 30 points");
+}
+
+#[test]
 fn a_reference_that_another_lab_needs_is_no_lab_to_work_on() {
     let copy = with_dependency("handout_kept");
     let student = hand_out(&copy, "handout_kept_out", "--yes");

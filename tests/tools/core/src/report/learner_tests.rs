@@ -27,7 +27,7 @@ static NO_CANCEL: AtomicBool = AtomicBool::new(false);
 
 /// Adds a test result for each assigned bug to the `results` of its stage.
 pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Result<(), Error> {
-    if !workbook.has_reference(&lab.name) {
+    if !workbook.has_reference(&lab.name) || bugs::are_withheld(workbook, lab)? {
         leave_to_the_instructor(lab, results);
         return Ok(());
     }
@@ -64,10 +64,10 @@ pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Res
     Ok(())
 }
 
-/// Marks the points as unknown, because a handout has no reference solution to run the tests on.
+/// Marks the points as unknown, because a handout has no buggy solutions to run the tests on.
 fn leave_to_the_instructor(lab: &Lab, results: &mut [StageResult]) {
     let reason = "your instructor will grade your own tests, because this handout doesn't include \
-                  the reference solution";
+                  the buggy solutions that they run against";
     for result in results {
         let stage = lab.stage(result.stage).filter(|stage| stage.own_tests);
         if let Some(max) = stage.map(Stage::own_points) {

@@ -5,8 +5,8 @@
 //! solution. The diff that a reader sees is the one that we run.
 
 use crate::text::patch::Patch;
-use crate::workbook::Workbook;
 use crate::workbook::manifest::{Lab, Stage, line_of};
+use crate::workbook::{Workbook, checksums};
 use lab_base::error::Error;
 use lab_base::portable::read_text;
 use lab_source::skeleton::{self, Sources};
@@ -104,6 +104,20 @@ pub fn read_bugs(graded: &Path, lab: &Lab) -> Result<Vec<Bug>, Error> {
     }
     bugs.sort_by(|a: &Bug, b: &Bug| natural_order(&a.id, &b.id));
     Ok(bugs)
+}
+
+/// Returns true if this is a handout without the diffs of the lab's bugs, so that [`read_bugs`] would
+/// fail. Even a handout that has the reference only has them if the lab's hunts are released.
+pub fn are_withheld(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
+    if !checksums::is_handed_out(&workbook.root) {
+        return Ok(false);
+    }
+    for file in pages(&workbook.graded_folder(&lab.name).join("bugs"))? {
+        if lab_base::fences::diffs(&read_text(&file)?).next().is_none() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Returns the names under which the stage's assigned bugs appear in the results. The list is empty

@@ -14,7 +14,7 @@ use crate::submissions::pattern::Pattern;
 use crate::submissions::selection::Tries;
 use lab_base::error::Error;
 use lab_core::workbook::stage_set::StageSet;
-use lab_core::workbook::{Workbook, bugs, checksums, standing};
+use lab_core::workbook::{Workbook, bugs, standing};
 
 /// Fills in `--seed-key`, `--names`, `--route` and `--tries` from the earlier run, where this command
 /// line omits them. Returns a description of what's inherited, for the instructor.
@@ -99,8 +99,7 @@ pub fn build_course(
         .stages
         .iter()
         .map(|stage| (stage.number(), standing::page(lab, stage)));
-    // A handout's bugs don't have their diffs, so they can't be read.
-    let bugs = if checksums::is_handed_out(&workbook.root) {
+    let bugs = if bugs::are_withheld(workbook, lab)? {
         Vec::new()
     } else {
         bugs::read_bugs(&workbook.graded_folder(&lab.name), lab)?
