@@ -36,11 +36,33 @@ fn a_toolchain_that_something_else_chose_is_not_to_be_installed() {
 #[test]
 fn the_disk_that_counts_is_the_one_with_the_target_directory() {
     let copy = Copy::of_the_workbook("doctor_disk");
-    let script = "#!/bin/sh\necho header\n\
-        case $2 in */doctor_disk/target*) echo d 0 0 93000;; *) echo d 0 0 93000000;; esac\n";
-    copy.write("bin/df", script);
+    let df = "echo header\n\
+        case $2 in */doctor_disk/target*) free=93000;; *) free=93000000;; esac\n\
+        echo //server/our share 99000000 6000000 $free 7% /mnt/our share";
+    doctor_with(&copy, "df", df)
+        .ends_with(3)
+        .has("90 MiB free, but a build needs");
+}
+
+#[test]
+fn a_program_that_cannot_print_its_version_is_not_installed() {
+    let copy = Copy::of_the_workbook("doctor_java");
+    let manifest = "tests/graded/toy/lab.toml";
+    let java = "[[program]]\nname = \"java\"\nversion = \"-version\"\ninstall = \"get one\"\n";
+    copy.write(manifest, &format!("{}\n{java}", copy.read(manifest)));
+
+    doctor_with(&copy, "java", "echo 'version 25' >&2").has("ok        java          version 25");
+    doctor_with(&copy, "java", "echo 'no runtime' >&2; exit 1")
+        .has("not here  java          for toy: get one")
+        .has("-version` fails");
+}
+
+/// Runs `doctor` with a shell script in the place of `program`.
+fn doctor_with(copy: &Copy, program: &str, script: &str) -> Said {
+    let file = format!("bin/{program}");
+    copy.write(&file, &format!("#!/bin/sh\n{script}\n"));
     let permissions = std::fs::Permissions::from_mode(0o755);
-    std::fs::set_permissions(copy.path("bin/df"), permissions).unwrap();
+    std::fs::set_permissions(copy.path(&file), permissions).unwrap();
     let path = format!(
         "{}:{}",
         copy.path("bin").display(),
@@ -49,6 +71,4 @@ fn the_disk_that_counts_is_the_one_with_the_target_directory() {
 
     let mut command = copy.command("doctor --port 0");
     Said::of(command.env("PATH", path).output().unwrap())
-        .ends_with(3)
-        .has("90 MiB free, but a build needs");
 }

@@ -89,7 +89,12 @@ fn free_mib_if_low(directory: &Path) -> Option<u64> {
 pub fn free_mib(directory: &Path) -> Option<u64> {
     let output = Command::new("df").arg("-Pk").arg(directory).output().ok()?;
     let table = String::from_utf8_lossy(&output.stdout);
-    let available_kib = table.lines().nth(1)?.split_whitespace().nth(3)?;
+    // POSIX fixes the format of `-P`: name, size, used, available, percentage, mount point. Both the
+    // name and the mount point can contain spaces, so we count from the percentage.
+    let fields: Vec<&str> = table.lines().nth(1)?.split_whitespace().collect();
+    let [available_kib, _] = fields
+        .array_windows()
+        .find(|[_, next]| next.ends_with('%'))?;
     available_kib.parse::<u64>().ok().map(|kib| kib / 1024)
 }
 

@@ -241,7 +241,7 @@ fn check_port(requested: Option<u16>) {
 }
 
 fn check_browser() {
-    let opener = lab_base::browser::opener();
+    let opener = lab_base::browser::Opener::current().program;
     match find_on_path(opener) {
         Some(_) => report_ok("browser", &format!("opens with {opener}")),
         None => report_note(
@@ -285,8 +285,8 @@ fn needed_programs<'l>(labs: impl IntoIterator<Item = &'l Lab>) -> Vec<(&'l Prog
 /// Says which of this lab's real systems aren't installed, and how to get them.
 pub fn report_missing_systems(lab: &Lab) {
     for (program, labs) in needed_programs([lab]) {
-        if find_installed(&program.name).is_none() {
-            report_not_installed(program, &labs);
+        if let Err(advice) = installed_version(program) {
+            report_not_installed(program, &labs, &advice);
         }
     }
 }
@@ -304,18 +304,27 @@ fn find_installed(program: &str) -> Option<PathBuf> {
     find_on_path(program).or_else(in_postgres_dirs)
 }
 
+/// Returns the version of a real system, or else advice on how to get it.
+///
+/// Finding the file isn't enough. For example, macOS always has a `java`, which only prints an
+/// error unless a Java runtime is installed.
+fn installed_version(program: &Program) -> Result<String, String> {
+    let install = &program.install;
+    let path = find_installed(&program.name).ok_or(install)?;
+    version_of(&path, &program.version).ok_or_else(|| {
+        let command = format!("{} {}", path.display(), program.version);
+        format!("{install} (`{command}` fails)")
+    })
+}
+
 fn check_real_system(program: &Program, labs: &str) {
-    match find_installed(&program.name) {
-        Some(path) => {
-            let version = version_of(&path, &program.version);
-            let version = version.unwrap_or_else(|| path.display().to_string());
-            report_ok(&program.name, &format!("{version}   ({labs})"));
-        }
-        None => report_not_installed(program, labs),
+    match installed_version(program) {
+        Ok(version) => report_ok(&program.name, &format!("{version}   ({labs})")),
+        Err(advice) => report_not_installed(program, labs, &advice),
     }
 }
 
-fn report_not_installed(program: &Program, labs: &str) {
-    let advice = format!("for {labs}: {}", program.install);
-    report(Color::Yellow, "not here", &program.name, &advice);
+fn report_not_installed(program: &Program, labs: &str, advice: &str) {
+    let text = format!("for {labs}: {advice}");
+    report(Color::Yellow, "not here", &program.name, &text);
 }
