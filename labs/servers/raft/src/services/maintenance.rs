@@ -52,15 +52,17 @@ impl Maintenance for Service {
             let kind = alarm.alarm().as_str_name();
             format!("memberID:{} alarm:{kind} ", alarm.member_id)
         });
+        // etcd's own database is never empty, and since 3.6, `etcdctl` divides by its size.
+        let size = status.size.max(1) as i64;
         Ok(Response::new(pb::StatusResponse {
             version: VERSION.into(),
-            db_size: status.size as i64,
+            db_size: size,
             leader: status.leader,
             raft_index: status.committed,
             raft_term: header.term,
             raft_applied_index: status.applied,
             errors: no_leader.into_iter().chain(alarms).collect(),
-            db_size_in_use: status.size as i64,
+            db_size_in_use: size,
             is_learner: status.is_learner,
             header: Some(header.into()),
             ..pb::StatusResponse::default()

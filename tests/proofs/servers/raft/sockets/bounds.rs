@@ -368,3 +368,12 @@ fn nonsense_ends_its_own_connection_only() {
         kv.put(put("k", "v")).await.expect("is served");
     });
 }
+
+/// `etcdctl endpoint status` divides by the size.
+#[test]
+fn an_empty_store_does_not_report_a_size_of_zero() {
+    local(async {
+        let cluster = members(1, |_| {}).await;
+        assert_eq!(cluster[0].status().await.db_size, 1);
+    });
+}
