@@ -67,7 +67,9 @@ usage: raft-server --id N --peers 1=HOST:PORT,2=HOST:PORT,… --data DIR
   --quota-mb MB       the maximum total size of keys and values (default 2048). Once it's reached,
                       writes are rejected: delete keys, compact, and run `etcdctl alarm disarm`
   --lease-reads       the leader answers reads without contacting the others while it has a
-                      lease. This is safe only if all clocks run at nearly the same rate";
+                      lease. This is safe only if all clocks run at nearly the same rate, and all
+                      members have the same --election-ms. Members with another one ignore this
+                      member. Stop all members before you change --election-ms";
 
 struct Arguments {
     config: NetConfig,

@@ -1,6 +1,6 @@
 //! One member of the cluster, as a deterministic node.
 //!
-//! [`EtcdNode`] combines the store with a [`Raft`], which it runs through `cx.scope`. A write
+//! [`EtcdNode`] combines the store with a [`Raft`], which it runs through `in_raft`. A write
 //! becomes a command in the log, and gets its response when this member applies it. For a
 //! linearizable read, the member asks the leader for a read index, waits until it has applied that
 //! index, and responds from its own store. Any voter can therefore serve reads and writes, and a
@@ -52,7 +52,7 @@ use inner_raft::admission::{self, Admission};
 use lessor::Lessor;
 use members::ClusterWatch;
 use node::shell::{ClusterNumber, Shell, ShellConfig, ShellError};
-use node::{Addr, Ctx, LocalTime, Node, OpId, Role, load, save};
+use node::{Addr, Ctx, LocalTime, Node, OpId, load, save};
 use serde::Serialize;
 use serve::{Purpose, Requester};
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,13 +68,6 @@ const TICK: Duration = Duration::from_millis(250);
 pub(super) const BOOT_FILE: &str = "boot";
 /// The file that stores the voters from this member's first start.
 pub(super) const VOTERS_FILE: &str = "voters";
-
-const RAFT: Role<EtcdNode, Raft> = Role {
-    dir: inner_raft::DIR,
-    cfg: |config| &config.raft,
-    msg: Msg::Raft,
-    timer: Timer::Raft,
-};
 
 /// One member of the cluster.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -111,6 +104,8 @@ pub struct EtcdNode {
     image_bytes: u64,
     /// Whether we've submitted the command that records this member's name and addresses.
     published: bool,
+    /// The peers whose different election timeout we've reported.
+    mismatched: BTreeSet<Addr>,
 }
 
 /// What checkers and traces see of a member.
@@ -149,7 +144,7 @@ impl Node for EtcdNode {
         save(&mut cx.disk(), BOOT_FILE, &boot);
         cx.disk().sync(BOOT_FILE);
 
-        let raft = cx.scope_boot(&RAFT);
+        let (raft, _) = in_raft(cx, Raft::boot);
         let mut node = EtcdNode {
             admission: Admission::boot(cx, &raft, configured_members(cx.cfg())),
             raft,
@@ -173,6 +168,7 @@ impl Node for EtcdNode {
             log_bytes: 0,
             image_bytes: 0,
             published: false,
+            mismatched: BTreeSet::new(),
         };
         node.watchers.notified_revision = node.store.revision();
         node.update_membership(cx);
@@ -194,9 +190,13 @@ impl Node for EtcdNode {
             return;
         }
 
+        if !self.accepts_timeout(cx.cfg(), from, &msg) {
+            return;
+        }
+
         let mut turn = Turn::new(self, cx);
         match msg {
-            Msg::Raft(msg) => {
+            Msg::Raft(msg) | Msg::Leased { msg, .. } => {
                 if turn.node.admission.admit_message(turn.cx, from, &msg) {
                     let may_change_membership = turn.node.may_change_membership(&msg);
                     turn.with_raft(|raft, cx| raft.on_message(cx, from, msg));
@@ -321,6 +321,31 @@ impl EtcdNode {
         );
     }
 
+    /// Returns false if the sender's lease would rely on another election timeout than ours. The
+    /// first time, it also tells the operator.
+    fn accepts_timeout(&mut self, cfg: &EtcdConfig, from: Addr, msg: &Msg) -> bool {
+        let ours = cfg.raft.election_timeout.start;
+        let Msg::Leased {
+            election_timeout: theirs,
+            ..
+        } = *msg
+        else {
+            return true;
+        };
+
+        if theirs != ours && self.mismatched.insert(from) {
+            eprintln!(
+                "raft-server: refusing a peer: member {} has --lease-reads and --election-ms {}, \
+                 but this member has --election-ms {}, so reads could be stale. Stop all members, \
+                 and start them with the same --election-ms",
+                from.0,
+                theirs.as_millis(),
+                ours.as_millis()
+            );
+        }
+        theirs == ours
+    }
+
     fn header(&self, me: Addr) -> Header {
         Header {
             cluster: self.store.cluster(),
@@ -329,6 +354,16 @@ impl EtcdNode {
             term: self.term.0,
         }
     }
+}
+
+/// Runs code of the inner Raft, and returns its result and Raft's responses.
+fn in_raft<T>(
+    cx: &mut Ctx<'_, EtcdNode>,
+    run: impl FnOnce(&mut Ctx<'_, Raft>) -> T,
+) -> (T, Vec<node::Answer<dist_raft::Ret>>) {
+    let config = &cx.cfg().raft;
+    let wrap = |msg| Msg::from_raft(config, msg);
+    cx.scope_with(config, inner_raft::DIR, wrap, Timer::Raft, run)
 }
 
 /// Boots a node on a member's data directory, unless this server's Raft can't read the files there.

@@ -10,6 +10,7 @@ use super::stage::Stage;
 use dist_raft::Raft;
 use node::Node;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 /// A message between members.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -39,15 +40,38 @@ pub enum Msg {
     },
     /// A message about whether a member has run before.
     Admission(admission::Msg),
+    /// Replaces [`Msg::Raft`] if the sender has `--lease-reads`.
+    ///
+    /// A leader counts each reply as a promise not to vote for one election timeout. A member that
+    /// has another timeout, or that's too old to make the promise, must therefore not reply.
+    Leased {
+        /// The sender's minimum election timeout.
+        election_timeout: Duration,
+        /// The message for the inner Raft.
+        msg: <Raft as Node>::Msg,
+    },
 }
 
 impl Msg {
+    /// Wraps a message of a Raft that has this configuration.
+    pub fn from_raft(config: &dist_raft::Config, msg: dist_raft::Msg) -> Msg {
+        if config.lease {
+            Msg::Leased {
+                election_timeout: config.election_timeout.start,
+                msg,
+            }
+        } else {
+            Msg::Raft(msg)
+        }
+    }
+
     /// Returns the stage of the lab that the receiver's Raft needs for this message.
     pub fn stage(&self) -> Stage {
         use dist_raft::Msg::{InstallSnapshot, PreVote, PreVoted, SnapshotTaken, TimeoutNow};
         match self {
             Msg::Raft(InstallSnapshot(_) | SnapshotTaken(_)) => Stage::Snapshots,
             Msg::Raft(PreVote(_) | PreVoted(_) | TimeoutNow { .. })
+            | Msg::Leased { .. }
             | Msg::Ask {
                 query: Query::Change(_) | Query::MoveLeader(_),
                 ..

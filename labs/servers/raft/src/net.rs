@@ -65,7 +65,8 @@ pub struct NetConfig {
     /// The time between a leader's heartbeats.
     pub heartbeat: Duration,
     /// Whether a leader with a lease confirms reads without contacting the others. That's faster,
-    /// but it's only correct while the clocks run at nearly the same rate.
+    /// but it's only correct while the clocks run at nearly the same rate. Members with another
+    /// `election_timeout` ignore a member that has this setting.
     pub lease_reads: bool,
     /// The maximum number of open client connections.
     pub max_clients: usize,

@@ -21,7 +21,7 @@ impl ClusterMember for EtcdNode {
     }
 
     fn wants_to_lead(msg: &Msg) -> bool {
-        matches!(msg, Msg::Raft(msg) if inner_raft::wants_to_lead(msg))
+        matches!(msg, Msg::Raft(msg) | Msg::Leased { msg, .. } if inner_raft::wants_to_lead(msg))
     }
 
     fn conflict(&self, other: u64) -> Option<u64> {

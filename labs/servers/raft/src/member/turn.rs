@@ -8,7 +8,7 @@ use super::super::stage::Stage;
 use super::super::store::Store;
 use super::super::{command::Command, error::EtcdError};
 use super::serve::Purpose;
-use super::{EtcdNode, RAFT};
+use super::{EtcdNode, in_raft};
 use dist_raft::{self as raft, Command as Bytes, Index, Raft, Term};
 use node::{Addr, Ctx, Node, OpId};
 use std::collections::VecDeque;
@@ -39,7 +39,7 @@ impl<'t, 'c> Turn<'t, 'c> {
     /// Runs one of Raft's handlers, and queues its responses.
     pub fn with_raft(&mut self, run: impl FnOnce(&mut Raft, &mut Ctx<'_, Raft>)) {
         let raft = &mut self.node.raft;
-        let answers = self.cx.scope(&RAFT, |cx| run(raft, cx));
+        let ((), answers) = in_raft(self.cx, |cx| run(raft, cx));
         self.inbox.extend(answers);
     }
 

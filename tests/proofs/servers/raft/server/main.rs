@@ -3,6 +3,7 @@
 mod backup;
 mod checkers;
 mod elections;
+mod lease_reads;
 mod leases;
 mod overload;
 mod stages;

@@ -47,7 +47,12 @@ fn a_message_that_needs_a_later_stage_never_reaches_raft() {
         number: 1,
         query: Query::Change(Change::Remove(3)),
     };
-    for msg in [pre_vote, change] {
+    // A member without stage 6 doesn't make the promise that the sender's lease relies on.
+    let leased = Msg::Leased {
+        election_timeout: config(MEMBERS[0]).raft.election_timeout.start,
+        msg: first_snapshot(&MEMBERS, Store::new().to_image()),
+    };
+    for msg in [pre_vote, change, leased] {
         assert!(!handles(Stage::Snapshots, &msg), "{msg:?}");
         assert!(handles(Stage::Membership, &msg), "{msg:?}");
     }
