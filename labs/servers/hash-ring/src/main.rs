@@ -24,7 +24,8 @@ usage: ring-server [--listen HOST:PORT] [--node NAME] [--data DIR | --in-memory]
                       every program that can reach this address can change the registry
   --node NAME         name of this agent in responses (default ring-server)
   --data DIR          keep keys, sessions and locks in DIR, so that they survive a crash (default
-                      .lab/servers/PROGRAM-PORT). Instances have to register again after a restart
+                      .lab/servers/PROGRAM-PORT in the workbook that you start it in). Instances
+                      have to register again after a restart
   --in-memory         don't store anything: a restart forgets the locks, and reuses indexes
 
 Each waiting client needs an open file. For thousands of clients, raise the limit (`ulimit -n`).";

@@ -21,7 +21,8 @@ usage: lock-server [--listen HOST:PORT] [--data DIR | --in-memory]
   --listen HOST:PORT  address to listen on (default 127.0.0.1:6390); there are no passwords,
                       so anyone who can reach this address can use the server
   --data DIR          keep locks and tokens in DIR: every change is on disk before it's
-                      acknowledged, so it survives a crash (default .lab/servers/PROGRAM-PORT)
+                      acknowledged, so it survives a crash (default .lab/servers/PROGRAM-PORT
+                      in the workbook that you start it in)
   --in-memory         don't store anything: a restart forgets the locks, and reuses tokens";
 
 fn main() -> ExitCode {

@@ -25,7 +25,8 @@ usage: log-server [--listen HOST:PORT] [--data DIR | --in-memory] [--fsync]
   --listen HOST:PORT  the address for clients (default 127.0.0.1:9092); there are no passwords,
                       so anyone who can reach this address can use the broker
   --data DIR          keep everything in DIR: acknowledged records survive a crash of this
-                      process (default .lab/servers/PROGRAM-PORT)
+                      process (default .lab/servers/PROGRAM-PORT in the workbook that you start
+                      it in)
   --in-memory         don't store anything: a restart forgets all topics and records
   --fsync             records also survive a machine crash, but writes take longer
   --id N              this broker's number in --peers

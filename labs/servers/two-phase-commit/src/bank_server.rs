@@ -23,7 +23,7 @@ usage: bank-server [--listen HOST:PORT] [--data DIR | --in-memory] [--schema NAM
   --listen HOST:PORT  address to listen on (default 127.0.0.1:5433); there are no passwords,
                       so anyone who can reach this address can use the server
   --data DIR          keep everything in DIR: commits and prepared transactions survive a
-                      crash (default .lab/servers/PROGRAM-PORT)
+                      crash (default .lab/servers/PROGRAM-PORT in the workbook that you start it in)
   --in-memory         don't store anything: a restart forgets them
   --schema NAME       the schema of the table (default public)
   --no-wait           reject a statement right away if another transaction has locked the account

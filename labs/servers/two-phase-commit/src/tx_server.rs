@@ -35,7 +35,8 @@ usage: tx-server --data DIR --participant SCHEMA=URL [--participant SCHEMA=URL â
   --max-clients N     maximum number of sessions, each with a connection to every database
                       (default 1000)
   --demo              start two banks in this process: bank_a.accounts and bank_b.accounts.
-                      The default for --data is then .lab/servers/PROGRAM-PORT
+                      The default for --data is then .lab/servers/PROGRAM-PORT in the workbook
+                      that you start it in
   --in-memory         with --demo, don't store anything: a restart resets the banks
 
 In a transaction, \"select tx_id()\" returns its identifier. Later, on any connection,

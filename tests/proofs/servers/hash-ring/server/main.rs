@@ -13,3 +13,5 @@ mod support;
 mod time;
 mod transcript;
 mod waiting;
+#[path = "../../workbook.rs"]
+mod workbook;

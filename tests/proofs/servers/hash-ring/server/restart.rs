@@ -34,12 +34,12 @@ fn start(dir: &Path) -> (Server, Client) {
     (server, Client::new(address))
 }
 
-fn empty_dir(name: &str) -> PathBuf {
+fn empty_workbook(name: &str) -> PathBuf {
     let dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     if dir.exists() {
         fs::remove_dir_all(&dir).expect("it's ours");
     }
-    fs::create_dir_all(&dir).expect("a directory");
+    crate::workbook::create(&dir);
     dir
 }
 
@@ -50,7 +50,7 @@ async fn put(client: &mut Client, target: &str) -> String {
 
 #[tokio::test]
 async fn keys_sessions_locks_and_the_index_survive_a_kill() {
-    let dir = empty_dir("ring-survives");
+    let dir = empty_workbook("ring-survives");
     let (server, mut client) = start(&dir);
     register(&mut client, "web-1").await;
     let with_check = r#"{"LockDelay":"0s","ServiceChecks":[{"ID":"service:web-1"}]}"#;
@@ -67,8 +67,8 @@ async fn keys_sessions_locks_and_the_index_survive_a_kill() {
     drop(server);
 
     // The second restart reads what the first one compacted.
-    for _ in 0..2 {
-        let (_server, mut client) = start(&dir);
+    for subdirectory in ["tests", "tests/graded"] {
+        let (_server, mut client) = start(&dir.join(subdirectory));
         let read = ask(&mut client, "GET", "/v1/kv/?recurse", "").await;
         assert_eq!(read.text(), keys.text());
         assert!(read.index >= keys.index);
@@ -93,7 +93,7 @@ async fn keys_sessions_locks_and_the_index_survive_a_kill() {
 
 #[tokio::test]
 async fn the_journal_is_compacted_and_may_end_in_a_torn_record() {
-    let dir = empty_dir("ring-journal");
+    let dir = empty_workbook("ring-journal");
     let journal = dir.join(DATA).join("journal");
     let (server, mut client) = start(&dir);
     for letter in 'a'..='t' {
@@ -117,7 +117,7 @@ async fn the_journal_is_compacted_and_may_end_in_a_torn_record() {
 #[tokio::test]
 async fn a_session_that_is_only_in_one_file_ends() {
     for file in ["journal", "sessions"] {
-        let dir = empty_dir("ring-two-files");
+        let dir = empty_workbook("ring-two-files");
         let path = dir.join(DATA).join(file);
         let (server, mut client) = start(&dir);
         let kept = create(&mut client, "").await;
@@ -135,7 +135,7 @@ async fn a_session_that_is_only_in_one_file_ends() {
 
 #[tokio::test]
 async fn a_blocking_query_gets_its_response_while_the_disk_is_busy() {
-    let (_server, mut client) = start(&empty_dir("ring-busy"));
+    let (_server, mut client) = start(&empty_workbook("ring-busy"));
     let mut clients = JoinSet::new();
     for number in 0..8 {
         let mut client = Client::new(client.address());

@@ -17,3 +17,5 @@ mod scripts;
 mod sockets;
 mod transactions;
 mod transcript;
+#[path = "../../workbook.rs"]
+mod workbook;

@@ -3,6 +3,7 @@
 use crate::client::{Client, folder, int, local, ok, text};
 use lock_server::wire::Frame;
 use std::io::{BufRead, BufReader};
+use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 use tempfile::TempDir;
 use tokio::net::TcpStream;
@@ -64,7 +65,7 @@ fn a_signal_ends_it_in_order_and_a_taken_port_names_itself() {
 }
 
 /// Starts the server in `folder`, sends it one command, and kills it.
-fn ask_once(folder: &TempDir, options: &[&str], command: &str) -> Frame {
+fn ask_once(folder: &Path, options: &[&str], command: &str) -> Frame {
     let (mut child, at) = spawn(program().args(options).current_dir(folder));
     let mut reply = None;
     local(async {
@@ -79,10 +80,11 @@ fn ask_once(folder: &TempDir, options: &[&str], command: &str) -> Frame {
 #[test]
 fn a_lease_and_the_token_counter_survive_a_kill_by_default() {
     let folder = folder();
-    let ask = |command| ask_once(&folder, &[], command);
-    assert_eq!(ask("LOCK.ACQUIRE job alice PX 3600000"), int(1));
-    assert_eq!(ask("GET job"), text("alice"));
-    assert_ne!(ask("LOCK.ACQUIRE other bob PX 3600000"), int(1));
+    crate::workbook::create(folder.path());
+    let ask = |dir, command| ask_once(&folder.path().join(dir), &[], command);
+    assert_eq!(ask("", "LOCK.ACQUIRE job alice PX 3600000"), int(1));
+    assert_eq!(ask("tests", "GET job"), text("alice"));
+    assert_ne!(ask("tests", "LOCK.ACQUIRE other bob PX 3600000"), int(1));
 
     let git = |args: &[&str]| {
         let output = Command::new("git").args(args).current_dir(&folder).output();
@@ -91,13 +93,13 @@ fn a_lease_and_the_token_counter_survive_a_kill_by_default() {
         String::from_utf8_lossy(&output.stdout).into_owned()
     };
     git(&["init"]);
-    assert_eq!(git(&["status", "--porcelain"]), "");
+    assert_eq!(git(&["status", "--porcelain"]), "?? tests/\n");
 }
 
 #[test]
 fn in_memory_it_writes_no_files() {
     let folder = folder();
-    assert_eq!(ask_once(&folder, &["--in-memory"], "SET k v"), ok());
+    assert_eq!(ask_once(folder.path(), &["--in-memory"], "SET k v"), ok());
     assert_eq!(folder.path().read_dir().expect("is there").count(), 0);
     assert_eq!(ends(&["--in-memory", "--data", "x"]).0, Some(2));
 }

@@ -26,3 +26,5 @@ mod retention;
 mod storage;
 mod topics;
 mod upgrade;
+#[path = "../../workbook.rs"]
+mod workbook;

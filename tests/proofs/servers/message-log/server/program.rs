@@ -9,6 +9,7 @@ use std::process::Command;
 #[test]
 fn records_survive_a_kill_by_default() {
     let folder = Folder::new("default");
+    crate::workbook::create(folder.path());
     for offset in 0..2 {
         let mut command = Command::new(env!("CARGO_BIN_EXE_log-server-reference"));
         let (_server, port) = Process::start(command.current_dir(folder.path()));

@@ -16,3 +16,5 @@ mod proxy;
 mod routes;
 mod statements;
 mod transfers;
+#[path = "../../workbook.rs"]
+mod workbook;

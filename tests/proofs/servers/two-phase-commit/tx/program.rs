@@ -167,6 +167,7 @@ fn a_wrong_command_line_ends_it_with_what_is_wrong() {
 #[test]
 fn the_demo_needs_nothing_keeps_its_commits_and_ends_in_order() {
     let folder = folder();
+    crate::workbook::create(folder.path());
     for balance in ["110", "120"] {
         let options = ["--demo", "--listen=127.0.0.1:0"];
         let mut demo = Program::spawn(program().args(options).current_dir(&folder));
@@ -186,6 +187,7 @@ fn the_demo_needs_nothing_keeps_its_commits_and_ends_in_order() {
 #[test]
 fn two_banks_in_one_directory_each_keep_their_commits_by_default() {
     let folder = folder();
+    crate::workbook::create(folder.path());
     let start = |at: &str| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_bank-server-reference"));
         Program::spawn(command.args(["--listen", at]).current_dir(&folder))
