@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The workbook as its users get it and keep it.
 #
-# Install: the program from a clone and from a git URL, then `lab new` in an empty folder.
+# Install: the program from a clone, from a git URL and from the package, then `lab new` in an empty folder.
 # Update: a workbook and a handout of each commit in tests/releases.txt take this release. No line of a learner is lost, no file in the old
 # release's list is left, and the points stay. So does a pinned version of Rust, unless it's too old or a handout brings another.
 # A finished lab consists of that commit's reference and of `install/LAB.rs`, the own tests of a
@@ -34,6 +34,10 @@ install_program() { # FOLDER OPTION…
 git clone --quiet . "$place/clone"
 install_program from-clone --path "$place/clone/tests/tools/lab"
 install_program from-repository --git "file://$repository" lab
+mkdir "$place/unpacked"
+tar xzf "$(bash tests/proofs/scripts/package.sh)" -C "$place/unpacked"
+install_program from-package --path "$place"/unpacked/lab-*/tests/tools/lab
+rm -r "$place/unpacked"
 bash tests/proofs/scripts/new-system.sh "$place/from-clone/bin/lab"
 
 # Every workbook is in this one folder in turn, so that all have the same build folder, and the crates are compiled once.
@@ -42,7 +46,7 @@ export CARGO_TARGET_DIR=$target/install
 rm -f "$CARGO_TARGET_DIR/rust-toolchain.toml"
 # A workbook gets no `.github`, and a list of its own.
 delivered() { git -C "$1" ls-tree -r HEAD | grep -vP '\t(\.github/|tests/release\.sha256$)'; }
-for source in from-clone from-repository; do
+for source in from-clone from-package from-repository; do
   lab=$place/$source/bin/lab
   cd "$place" && rm -rf "$workbook"
   if said=$("$lab" 2>&1) || [[ $said != *"lab new my-workbook"* ]]; then fail "$source: outside of a workbook: $said"; fi
