@@ -4,6 +4,7 @@
 #   real.sh --recordings         Redis, memcached and etcd respond as recorded. With other versions of them, it exits with 77
 #   real.sh --one-client [LAB…]  each server meets one real client
 #   real.sh --postgresql-18      the checks of two-phase commit on a PostgreSQL from conda-forge
+#   real.sh --etcd-3.7           Raft's exercise and the checks with etcdctl, on an etcd that Go builds
 # The servers' own tests are the job `server-tests`.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
@@ -80,9 +81,21 @@ on_postgresql_18() {
     POSTGRES_BIN=$prefix/bin real two-phase-commit simulated statements psql kill
 }
 
+on_etcd_3_7() {
+  local packages=(go.etcd.io/etcd/{server,etcdctl,etcdutl}/v3)
+  # `go install` refuses these modules, because they have `replace` directives.
+  go -C "$scratch" mod init etcd &&
+    go -C "$scratch" get "${packages[@]/%/@v3.7.5}" &&
+    go -C "$scratch" build -o bin/ "${packages[@]}" &&
+    mv "$scratch/bin/server" "$scratch/bin/etcd" &&
+    PATH=$scratch/bin:$PATH real raft --solution &&
+    PATH=$scratch/bin:$PATH real raft etcdctl etcdctl-faults members snapshot
+}
+
 mode=
 [[ ${1-} != --* ]] || { mode=$1 && shift; }
 [ "$mode" != --postgresql-18 ] || set -- two-phase-commit
+[ "$mode" != --etcd-3.7 ] || set -- raft
 [ "$mode" != --recordings ] || set -- lock cache raft
 labs=${*:-$(bash tests/proofs/scripts/labs.sh)} || exit 1
 for lab in $labs; do
@@ -92,6 +105,7 @@ for lab in $labs; do
   --one-client) one_client ;;
   --recordings) check "the recording" real "$lab" recorded ;;
   --postgresql-18) check "on PostgreSQL 18" on_postgresql_18 ;;
+  --etcd-3.7) check "on etcd 3.7" on_etcd_3_7 ;;
   *) echo "real: there is no option $mode" >&2 && exit 2 ;;
   esac
 done

@@ -1,4 +1,4 @@
-//! The Raft lab against the real thing: our `raft-server` and Debian's etcd, the same clients, the
+//! The Raft lab against the real thing: our `raft-server` and etcd, the same clients, the
 //! same faults, the same checker.
 //!
 //! | file | what is there |

@@ -1,9 +1,10 @@
 //! A member alone, ours or etcd's.
 
-use crate::outcome::Outcome;
+use crate::outcome::{Outcome, ensure};
 use crate::raft::cluster::Kind;
 use crate::servers::GET_ETCD;
 use crate::servers::{Build, Process, free_port, spawn};
+use crate::tools::{runs, text, tool};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -24,16 +25,7 @@ pub fn etcd(data: &Path, restore: Option<&Path>) -> Result<Process, Outcome> {
     ];
     let peers = ["--initial-advertise-peer-urls", &peer];
     if let Some(file) = restore {
-        let mut restore = Command::new("etcdctl");
-        let restore = restore
-            .env("ETCDCTL_API", "3")
-            .args(["snapshot", "restore"]);
-        let restored = restore.arg(file).args(who).args(peers).output();
-        let restored = restored.map_err(|_| Outcome::not_run("etcdctl", GET_ETCD))?;
-        if !restored.status.success() {
-            let why = String::from_utf8_lossy(&restored.stderr).into_owned();
-            return Err(Outcome::Failed(format!("etcdctl snapshot restore: {why}")));
-        }
+        offline_snapshot("restore", file, &[&who[..], &peers].concat())?;
     }
     let mut command = Command::new("etcd");
     command
@@ -69,4 +61,21 @@ pub fn server(program: &Path, data: &Path, restore: Option<&Path>) -> Result<Pro
         command.arg("--restore").arg(file);
     }
     spawn(&mut command, client)
+}
+
+/// Runs a `snapshot` command that needs no server, and returns its output. etcd 3.4 only has these in `etcdctl`, and 3.6 only
+/// in `etcdutl`.
+pub fn offline_snapshot(action: &str, file: &Path, options: &[&str]) -> Result<String, Outcome> {
+    let program = if runs("etcdutl", "version") {
+        "etcdutl"
+    } else {
+        "etcdctl"
+    };
+    let mut command = Command::new(program);
+    command.args(["snapshot", action]).arg(file).args(options);
+    let output = tool(&mut command, GET_ETCD)?;
+    ensure(output.status.success(), || {
+        format!("{program} snapshot {action}: {}", text(&output.stderr))
+    })?;
+    Ok(text(&output.stdout))
 }

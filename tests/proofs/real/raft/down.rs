@@ -2,10 +2,11 @@
 //! programs and operators ask goes on.
 
 use super::kill::equal;
-use crate::outcome::{Checked, Outcome, ensure};
+use crate::outcome::{Checked, Outcome, ensure, fail};
 use crate::raft::cluster::{Cluster, Kind};
 use crate::raft::ctl::{Ctl, Going};
 use crate::servers::{Build, free_port};
+use serde_json::Value;
 
 /// Watches that stand when a member is killed: each client chooses the member that it is told by.
 const WATCHES: usize = 3;
@@ -36,11 +37,15 @@ impl Round {
         Ok(said.text)
     }
 
+    fn ask_json(&mut self, words: &[&str]) -> Result<Value, Outcome> {
+        self.done += 1;
+        self.ctl.json(words)
+    }
+
     /// Keys, transactions, leases, locks.
     fn programs(&mut self) -> Result<(), Outcome> {
-        let lease = self.ask(&["lease", "grant", "60"], "")?;
-        let lease = lease.split(' ').nth(1).unwrap_or_default();
-        let lease = format!("--lease={lease}");
+        let granted = self.ask_json(&["lease", "grant", "60"])?;
+        let lease = format!("--lease={}", hex(&granted["ID"])?);
         for n in 0..PUTS {
             let (key, value) = (format!("down{}.{n}", self.number), n.to_string());
             self.ask(&["put", &key, "v", &lease], "")?;
@@ -63,9 +68,8 @@ impl Round {
     fn operators(&mut self, cluster: &Cluster) -> Result<(), Outcome> {
         self.ask(&["member", "list"], "")?;
         let url = format!("--peer-urls=http://127.0.0.1:{}", free_port()?);
-        let said = self.ask(&["member", "add", "late", "--learner", &url], "")?;
-        let id = said.split_whitespace().nth(1).unwrap_or_default();
-        self.ask(&["member", "remove", id], "")?;
+        let added = self.ask_json(&["member", "add", "late", "--learner", &url])?;
+        self.ask(&["member", "remove", &hex(&added["member"]["ID"])?], "")?;
         // It tells of all or fails, so it is asked of those that run.
         cluster.leader()?;
         let ctl = std::mem::replace(&mut self.ctl, Ctl::of(&cluster.running()));
@@ -74,6 +78,14 @@ impl Round {
         ensure(said.lines().count() == 2, || {
             format!("endpoint status: {said}")
         })
+    }
+}
+
+/// Formats an ID the way that `etcdctl` takes it.
+fn hex(id: &Value) -> Result<String, Outcome> {
+    match id.as_u64() {
+        Some(id) => Ok(format!("{id:x}")),
+        None => fail(format!("{id} isn't an ID")),
     }
 }
 

@@ -68,11 +68,16 @@ pub fn equal(cluster: &Cluster) -> Result<(), Outcome> {
     let ctl = Ctl::of(&cluster.endpoints());
     let mut last = String::new();
     for _ in 0..50 {
-        last = ctl.run(&["endpoint", "hashkv"])?.text;
-        let mut hashes = last.lines().filter_map(|line| line.split(", ").nth(1));
-        let first = hashes.next();
-        if first.is_some() && last.lines().count() == MEMBERS && hashes.all(|h| Some(h) == first) {
-            return Ok(());
+        match ctl.json(&["endpoint", "hashkv"]) {
+            Ok(members) => {
+                let hash = |at: usize| members[at]["HashKV"]["hash"].as_u64();
+                if hash(0).is_some() && (1..MEMBERS).all(|at| hash(at) == hash(0)) {
+                    return Ok(());
+                }
+                last = members.to_string();
+            }
+            Err(Outcome::Failed(err)) => last = err,
+            Err(other) => return Err(other),
         }
         std::thread::sleep(Duration::from_millis(100));
     }

@@ -50,16 +50,17 @@ pub fn come_and_go() -> Checked {
     }
     let peer = free_port()?;
     let url = format!("--peer-urls=http://127.0.0.1:{peer}");
-    let said = well(
-        "add",
-        ctl.run(&["member", "add", "fourth", "--learner", &url])?,
-    )?;
-    ensure(said.contains("added to cluster"), || said.clone())?;
+    let added = ctl.json(&["member", "add", "fourth", "--learner", &url])?;
+    ensure(added["member"]["ID"] == 4, || added.to_string())?;
     let second = ctl.run(&["member", "add", "fifth", "--learner", &url])?;
     ensure(!second.ok, || "two members at one address".into())?;
     let fourth = start_fourth(&cluster, peer, &folder)?;
     let own = Ctl::of(&format!("127.0.0.1:{}", fourth.client));
-    until(&own, &["endpoint", "status"], "true")?;
+    until(
+        &own,
+        &["endpoint", "status", "-w", "json"],
+        r#""isLearner":true"#,
+    )?;
     until(&own, &["get", "m7", "--consistency=s"], "v")?;
     let said = own.run(&["get", "m7"])?;
     ensure(said.text.contains("rpc not supported for learner"), || {
@@ -81,10 +82,9 @@ pub fn come_and_go() -> Checked {
     let said = well("list", ctl.run(&["member", "list"])?)?;
     ensure(said.lines().count() == 3, || said.clone())?;
     drop(fourth);
-    let said = ctl.run(&["member", "add", "again", &url])?;
     // Its old id is not given again.
-    let said = well("add again", said)?;
-    ensure(said.contains(" 5 added"), || said.clone())?;
+    let added = ctl.json(&["member", "add", "again", &url])?;
+    ensure(added["member"]["ID"] == 5, || added.to_string())?;
     well("remove", ctl.run(&["member", "remove", "5"])?)?;
     equal(&cluster)?;
     Ok("added as a learner, caught up, promoted, leadership moved, removed, ids used once".into())

@@ -23,11 +23,11 @@ fn keys(server: &Process) -> Result<Vec<String>, Outcome> {
     Ok(all)
 }
 
-/// Saves a snapshot and has `etcdctl` look at it; answers its line: checksum, revision, keys, size.
+/// Saves a snapshot and has etcd's tool look at it; answers its line: checksum, revision, keys, size.
 fn save(server: &Process, to: &Path) -> Result<String, Outcome> {
     let file = to.display().to_string();
     ask(server, &["snapshot", "save", &file])?;
-    ask(server, &["snapshot", "status", &file])
+    alone::offline_snapshot("status", to, &[])
 }
 
 /// etcd's snapshot begins a cluster of ours, and what that one saves begins one of etcd.

@@ -149,14 +149,8 @@ fn watch(cluster: &Cluster) -> Result<(), Outcome> {
     let ctl = Ctl::of(&cluster.endpoints());
     ctl.run(&["put", "w/a", "0"])?;
     // From a revision that has passed, so that nothing depends on when the watch stands.
-    let said = ctl.run(&["get", "w/a", "-w", "json"])?;
-    let revision = said
-        .text
-        .split("\"mod_revision\":")
-        .nth(1)
-        .unwrap_or_default();
-    let revision: String = revision.chars().take_while(char::is_ascii_digit).collect();
-    let from = format!("--rev={revision}");
+    let found = ctl.json(&["get", "w/a"])?;
+    let from = format!("--rev={}", found["kvs"][0]["mod_revision"]);
     let mut watch = ctl.begin(&["watch", "w/", "--prefix", "--prev-kv", &from])?;
     let before = watch.wait_for("w/a\n0\n")?;
     for words in [["put", "w/a", "1"], ["put", "w/b", "2"]] {
@@ -207,13 +201,11 @@ fn lock(cluster: &Cluster) -> Result<(), Outcome> {
 
 fn status(cluster: &Cluster) -> Result<(), Outcome> {
     let ctl = Ctl::of(&cluster.endpoints());
+    let leaders = ctl.count_leaders()?;
+    ensure(leaders == 1, || format!("{leaders} members lead"))?;
+    // The default output does more with the response, such as dividing by the store's size.
     let said = ctl.run(&["endpoint", "status"])?;
-    let lines: Vec<Vec<&str>> = said.text.lines().map(|l| l.split(", ").collect()).collect();
-    let leaders = lines
-        .iter()
-        .filter(|line| line.get(4) == Some(&"true"))
-        .count();
-    ensure(lines.len() == 3 && leaders == 1, || {
+    ensure(said.ok && said.text.lines().count() == 3, || {
         format!("endpoint status: {}", said.text)
     })?;
     let said = ctl.run(&["endpoint", "health"])?;

@@ -21,7 +21,7 @@ pub enum Kind {
     Ours(Build),
     /// The same server over the learner's Raft.
     Yours,
-    /// Debian's etcd.
+    /// The etcd on the `PATH`.
     Etcd,
 }
 
@@ -272,20 +272,25 @@ impl Cluster {
     /// Which member leads; the answer may be old when it is here.
     pub fn leader(&self) -> Result<usize, Outcome> {
         let until = Instant::now() + Duration::from_secs(20);
+        let mut last_error = String::new();
         while Instant::now() < until {
             for (at, member) in self.members.iter().enumerate() {
                 if member.child.is_none() {
                     continue;
                 }
-                let ctl = Ctl::of(&format!("127.0.0.1:{}", member.client));
-                let said = ctl.run(&["endpoint", "status"])?;
-                let leads = said.text.split(", ").nth(4) == Some("true");
-                if said.ok && leads {
-                    return Ok(at);
+                match Ctl::of(&format!("127.0.0.1:{}", member.client)).count_leaders() {
+                    Ok(0) => {}
+                    Ok(_) => return Ok(at),
+                    // The member may still be starting.
+                    Err(Outcome::Failed(err)) => last_error = format!(". {err}"),
+                    Err(other) => return Err(other),
                 }
             }
         }
-        fail("no leader was elected within 20 s")
+        let name = self.kind.name();
+        fail(format!(
+            "the cluster \"{name}\" elected no leader within 20 s{last_error}"
+        ))
     }
 }
 

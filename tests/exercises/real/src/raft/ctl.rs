@@ -1,8 +1,10 @@
 //! `etcdctl`, one command after the other.
 
-use crate::outcome::{Outcome, fail};
+use crate::outcome::{Outcome, ensure, fail};
 use crate::servers::GET_ETCD;
+use crate::tools::text;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use serde_json::Value;
 use std::io::{ErrorKind, Read, Write};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -34,7 +36,8 @@ impl Ctl {
     fn command(&self, words: &[&str]) -> Command {
         let mut command = Command::new("etcdctl");
         command
-            .env("ETCDCTL_API", "3")
+            // Version 3 is the default, and a current `etcdctl` warns about the variable.
+            .env_remove("ETCDCTL_API")
             .args(["--dial-timeout", "2s", "--command-timeout", "8s"])
             .arg(format!("--endpoints={}", self.endpoints))
             .args(words);
@@ -59,6 +62,29 @@ impl Ctl {
             ok: output.status.success(),
             text,
         })
+    }
+
+    /// Runs a command, and returns its result as JSON. Use this to read a value, because the default output's columns change
+    /// from one version to the next. Fails if the command does.
+    pub fn json(&self, words: &[&str]) -> Result<Value, Outcome> {
+        let output = self
+            .spawn(&[words, &["--write-out=json"]].concat())?
+            .wait_with_output()?;
+        ensure(output.status.success(), || {
+            format!("etcdctl {}: {}", words.join(" "), text(&output.stderr))
+        })?;
+        Ok(serde_json::from_slice(&output.stdout)?)
+    }
+
+    /// Returns how many of the endpoints say that they lead. Fails if one doesn't respond.
+    pub fn count_leaders(&self) -> Result<usize, Outcome> {
+        let endpoints = self.json(&["endpoint", "status"])?;
+        let statuses = endpoints.as_array().into_iter().flatten();
+        let leaders = statuses
+            .map(|endpoint| &endpoint["Status"])
+            .filter(|status| status["leader"].is_u64())
+            .filter(|status| status["leader"] == status["header"]["member_id"]);
+        Ok(leaders.count())
     }
 
     /// Begins a command that goes on: a watch, a lock.

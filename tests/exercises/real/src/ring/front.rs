@@ -87,14 +87,9 @@ pub struct Load {
 pub fn wrk(port: u16, connections: usize, seconds: u64) -> Result<std::process::Child, Outcome> {
     let script = Folder::new()?;
     let path = script.path().join("paths.lua");
-    std::fs::write(&path, PATHS)?;
+    std::fs::write(&path, SCRIPT)?;
     let child = Command::new("wrk")
-        .args([
-            "-t1",
-            "--latency",
-            &format!("-c{connections}"),
-            &format!("-d{seconds}s"),
-        ])
+        .args(["-t1", &format!("-c{connections}"), &format!("-d{seconds}s")])
         .arg("-s")
         .arg(&path)
         .arg(format!("http://127.0.0.1:{port}"))
@@ -105,39 +100,32 @@ pub fn wrk(port: u16, connections: usize, seconds: u64) -> Result<std::process::
     child.map_err(|_| Outcome::not_run("wrk", GET_WRK))
 }
 
-const PATHS: &str = "local n = 0\nrequest = function()\n  n = n + 1\n  \
-                     return wrk.format(nil, '/key/' .. (n % 10007))\nend\n";
+/// Asks for many paths, and ends the output with a line of JSON.
+const SCRIPT: &str = r#"
+local n = 0
+request = function()
+  n = n + 1
+  return wrk.format(nil, '/key/' .. (n % 10007))
+end
 
-/// Waits for `wrk` to end, and reads what it prints.
+done = function(summary, latency)
+  local errors = summary.errors
+  local failed = errors.connect + errors.read + errors.write + errors.status + errors.timeout
+  print(string.format('[%d, %d, %d]', summary.requests, failed, latency:percentile(99)))
+end
+"#;
+
+/// Waits for `wrk` to end, and reads its result.
 pub fn loaded(child: std::process::Child) -> Result<Load, Outcome> {
     let output = child.wait_with_output()?;
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    read(&text).map_or_else(|| fail(format!("unexpected output from wrk: {text}")), Ok)
-}
-
-fn read(text: &str) -> Option<Load> {
-    let after = |name: &str| {
-        let line = text.lines().find_map(|line| line.trim().strip_prefix(name));
-        line.map(|rest| rest.trim().to_string())
+    let text = String::from_utf8_lossy(&output.stdout);
+    let last_line = text.lines().last().unwrap_or_default();
+    let Ok([requests, failed, p99_micros]) = serde_json::from_str::<[u64; 3]>(last_line) else {
+        return fail(format!("unexpected output from wrk: {text}"));
     };
-    let requests = text.lines().find(|line| line.contains(" requests in "))?;
-    let requests = requests.split_whitespace().next()?.parse().ok()?;
-    let mut failed: u64 = after("Non-2xx or 3xx responses:").map_or(Some(0), |n| n.parse().ok())?;
-    if let Some(errors) = after("Socket errors:") {
-        let numbers = errors.split(|c: char| !c.is_ascii_digit());
-        failed += numbers.filter_map(|n| n.parse::<u64>().ok()).sum::<u64>();
-    }
-    let p99 = after("99%")?;
-    let (number, unit) = p99.split_at(p99.find(|c: char| c.is_alphabetic())?);
-    let number: f64 = number.parse().ok()?;
-    let p99_ms = match unit {
-        "us" => number / 1000.0,
-        "ms" => number,
-        _ => number * 1000.0,
-    };
-    Some(Load {
+    Ok(Load {
         requests,
         failed,
-        p99_ms,
+        p99_ms: p99_micros as f64 / 1000.0,
     })
 }
