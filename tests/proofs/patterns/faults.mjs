@@ -471,7 +471,8 @@ async function kafka(right, wrong) {
   await server.sees('Kafka Server started');
   await killedConsumer(right, wrong);
   const segments = '$(ls target/kafka/data/six-patterns-orders-?/*.log | paste -sd,)';
-  assert.match(await java(`kafka.tools.DumpLogSegments --files ${segments}`), /lastSequence: 2 producerId: \d/, 'idempotence is on');
+  const dump = await java(`org.apache.kafka.tools.DumpLogSegments --files ${segments}`);
+  assert.match(dump, /lastSequence: 2 producerId: \d/, 'idempotence is on');
   await restartWithLogin(server, right);
   await ourServer(9092);
   await killedConsumer(right, wrong);

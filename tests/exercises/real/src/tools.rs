@@ -48,6 +48,16 @@ pub fn runs(program: &str, argument: &str) -> bool {
     output.is_ok_and(|output| output.status.success())
 }
 
+/// Returns `NotRun` unless the program [`runs`]. A file on the `PATH` isn't enough, because it may be a stub that only
+/// prints an error.
+pub fn require(program: &str, argument: &str, get: &str) -> Result<(), Outcome> {
+    if runs(program, argument) {
+        Ok(())
+    } else {
+        Err(Outcome::not_run(program, get))
+    }
+}
+
 /// The last lines of what a tool printed.
 pub fn text(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);

@@ -22,21 +22,21 @@ const REFUSED: [(&str, &str, &str); 4] = [
         "UnsupportedVersionException",
     ),
     (
-        "kafka.admin.ConfigCommand",
+        "org.apache.kafka.tools.ConfigCommand",
         "--bootstrap-server AT --alter --client java --add-config producer_byte_rate=1000",
         "UnsupportedVersionException",
     ),
     // This error is a sentence of the tool, which names the request and no exception.
     (
-        "kafka.admin.ConfigCommand",
+        "org.apache.kafka.tools.ConfigCommand",
         "--bootstrap-server AT --alter --topic java --add-config retention.ms=1000",
         "INCREMENTAL_ALTER_CONFIGS",
     ),
     (
         "org.apache.kafka.tools.ProducerPerformance",
-        "--producer-props bootstrap.servers=AT --transactional-id java --topic java --num-records 1 \
+        "--bootstrap-server AT --transactional-id java --topic java --num-records 1 \
          --record-size 10 --throughput 1",
-        "UnsupportedVersionException",
+        "does not support [TRANSACTION]",
     ),
 ];
 /// A refusal takes no longer, with the start of Java. Without an answer the tools wait for at least 30 s.
@@ -83,8 +83,8 @@ pub fn tools() -> Checked {
             .map_err(|why| Outcome::Failed(why.to_string()))?;
     }
     std::fs::write(&input, records)?;
-    let words =
-        "--topic java --compression-codec lz4 --property parse.key=true --property key.separator=:";
+    let words = "--topic java --compression-codec lz4 --reader-property parse.key=true \
+         --reader-property key.separator=:";
     run(&at, "ConsoleProducer", words, Some(&input))?;
     let words = format!(
         "--topic java --from-beginning --group java --max-messages {RECORDS} --timeout-ms 20000"
@@ -104,9 +104,14 @@ pub fn tools() -> Checked {
 
     expect(GROUPS, "--list", "java")?;
     let described = run(&at, GROUPS, "--describe --group java", None)?;
+    // The tool only prints a table, so we find the column by its heading.
+    let column = described.lines().find_map(|line| {
+        line.split_whitespace()
+            .position(|word| word == "CURRENT-OFFSET")
+    });
     let lines = described.lines().filter(|line| line.starts_with("java "));
     let committed: Option<usize> = lines
-        .map(|line| line.split_whitespace().nth(3)?.parse::<usize>().ok())
+        .map(|line| line.split_whitespace().nth(column?)?.parse::<usize>().ok())
         .sum();
     ensure(committed == Some(RECORDS), || {
         format!("{committed:?} of {RECORDS} records are committed: {described}")

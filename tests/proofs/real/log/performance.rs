@@ -4,6 +4,7 @@ use crate::log::kafka::{GET_KAFKA, java};
 use crate::measure::processor_time;
 use crate::outcome::{Outcome, ensure, fail};
 use crate::tools::{text, tool};
+use std::collections::BTreeMap;
 use std::process::Command;
 
 /// The topic of all runs.
@@ -74,8 +75,8 @@ pub fn produce(broker: &Broker<'_>, load: Load) -> Result<Measurement, Outcome> 
         .args(["--topic", TOPIC, "--throughput", "-1"])
         .args(["--num-records", &load.records.to_string()])
         .args(["--record-size", &load.bytes.to_string()])
-        .args(["--producer-props", "acks=all"])
-        .arg(format!("bootstrap.servers={}", broker.address))
+        .args(["--bootstrap-server", broker.address])
+        .args(["--command-property", "acks=all"])
         .arg(format!("batch.size={}", load.batch_size()));
     let (said, [own, system]) = run(&mut command, broker)?;
     // Before this line there is one every five seconds without percentiles.
@@ -100,12 +101,17 @@ pub fn consume(broker: &Broker<'_>, records: u32) -> Result<Measurement, Outcome
     let mut command = java("org.apache.kafka.tools.ConsumerPerformance")?;
     command
         .args(["--topic", TOPIC, "--bootstrap-server", broker.address])
-        .args(["--messages", &records.to_string(), "--hide-header"]);
+        .args(["--num-records", &records.to_string()]);
     let (said, [own, system]) = run(&mut command, broker)?;
-    // start, end, MB, MB/s, records, records/s, ms of the group, ms of the fetches, MB/s and records/s of the fetches
-    let last = said.trim().lines().last().unwrap_or_default();
-    let fields: Vec<f64> = last.split(", ").filter_map(|f| f.parse().ok()).collect();
-    let [_, _, read, _, _, _, _, per_second] = fields[..] else {
+    // The output ends with two lines of CSV: the names and the values.
+    let mut lines = said.trim().lines().rev();
+    let values = lines.next().unwrap_or_default().split(", ");
+    let names = lines.next().unwrap_or_default().split(", ");
+    let fields: BTreeMap<&str, &str> = names.zip(values).collect();
+    let number = |name| fields.get(name)?.parse::<f64>().ok();
+    let (Some(read), Some(per_second)) =
+        (number("data.consumed.in.nMsg"), number("fetch.nMsg.sec"))
+    else {
         return fail(format!("ConsumerPerformance said {said:?}"));
     };
     ensure(read >= f64::from(records), || {

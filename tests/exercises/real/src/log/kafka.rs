@@ -1,4 +1,4 @@
-//! A real Kafka 4.1. Maven fetches it once, and it runs as one process that is broker and controller (KRaft).
+//! A real Kafka 4.4. Maven fetches it once, and it runs as one process that is broker and controller (KRaft).
 
 use crate::consent::refuses;
 use crate::outcome::{Outcome, fail};
@@ -12,7 +12,9 @@ use std::time::{Duration, Instant};
 
 /// How to get Java and Maven.
 pub const GET_KAFKA: &str = "Kafka needs Java 17 or newer, and Maven fetches it from Maven Central: \
-                             `apt-get install default-jre-headless maven`, `brew install openjdk maven`";
+                             `apt-get install default-jre-headless maven`, or `brew install openjdk maven` and \
+                             `export PATH=\"$(brew --prefix openjdk)/bin:$PATH\"`";
+const MIN_JAVA_VERSION: u32 = 17;
 /// Kafka, its command-line tools, and a printer for their warnings.
 const POM: &str = include_str!("kafka/pom.xml");
 /// The timeout of a broker's start. It allows for a busy machine.
@@ -102,8 +104,28 @@ pub fn broker(folder: &Path, port: u16, settings: &[&str]) -> Result<Command, Ou
     Ok(command)
 }
 
+/// Returns `NotRun` unless `java` works and is new enough. On macOS it always exists, but may only print an error.
+pub fn require_java() -> Result<(), Outcome> {
+    let mut java = Command::new("java");
+    java.args(["-XshowSettings:properties", "-version"]);
+    let output = tool(&mut java, GET_KAFKA)?;
+
+    // Up to Java 8, the version is `1.8` or similar, which doesn't parse.
+    let version = String::from_utf8_lossy(&output.stderr)
+        .lines()
+        .find_map(|line| line.trim().strip_prefix("java.specification.version = "))
+        .and_then(|version| version.parse::<u32>().ok());
+    if output.status.success() && version >= Some(MIN_JAVA_VERSION) {
+        Ok(())
+    } else {
+        let what = format!("Java {MIN_JAVA_VERSION}");
+        Err(Outcome::not_run(what, GET_KAFKA))
+    }
+}
+
 /// A class of Kafka's, ready to run: a tool such as `org.apache.kafka.tools.ConsoleProducer`, or a server.
 pub fn java(class: &str) -> Result<Command, Outcome> {
+    require_java()?;
     let mut command = Command::new("java");
     command.args([
         "-Xmx512m",
@@ -119,7 +141,8 @@ pub fn java(class: &str) -> Result<Command, Outcome> {
 pub fn is_refused() -> Result<bool, Outcome> {
     let is_there = has_kafka(&folder("kafka-server")?.join("jars"));
     let work = "download it with Maven (54 MB)";
-    Ok(!is_there && runs("mvn", "--version") && refuses("Kafka", work, "log-server"))
+    let can_get = || require_java().is_ok() && runs("mvn", "--version");
+    Ok(!is_there && can_get() && refuses("Kafka", work, "log-server"))
 }
 
 /// Whether the folder has the jars of the wanted version, according to the `pom.xml` beside them.
@@ -169,9 +192,6 @@ fn format_storage(properties: &Path) -> Result<(), Outcome> {
     format.args(["format", "-t", CLUSTER, "-c"]).arg(properties);
     let output = tool(&mut format, GET_KAFKA)?;
     let why = String::from_utf8_lossy(&output.stderr);
-    if why.contains("UnsupportedClassVersionError") {
-        return Err(Outcome::not_run("Java 17", GET_KAFKA));
-    }
     match output.status.success() {
         true => Ok(()),
         false => fail(format!("Kafka cannot format its storage: {why}")),

@@ -3,7 +3,7 @@
 use crate::consent::refuses;
 use crate::outcome::{Outcome, fail};
 use crate::servers::{Build, Folder, built_with, free_port};
-use crate::tools::{folder, install, runs, tool};
+use crate::tools::{folder, install, require, runs};
 use hash_ring_server::client::{Client, Told};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
@@ -47,7 +47,7 @@ pub fn consul() -> Result<PathBuf, Outcome> {
     }
     let program = folder("consul")?.join("consul");
     if !program.exists() {
-        tool(Command::new("go").arg("version"), GET_CONSUL)?;
+        require("go", "version", GET_CONSUL)?;
         println!("building Consul from source (several minutes, first run only)");
         let mut build = Command::new("go");
         build.args(["build", "-o"]).arg(&program).arg(".");

@@ -17,13 +17,13 @@ mod sql;
 use super::supervisor::Supervisor;
 use crate::outcome::Outcome;
 use crate::servers::{GET_ETCD, GET_MEMCACHED, GET_REDIS, free_port};
-use crate::tools::tool;
+use crate::tools::require;
 use std::fs::create_dir;
 use std::process::Command;
 
 /// Starts three etcd members, so that a kill can cause an election. Returns their addresses, separated by commas.
 pub fn etcd(supervisor: &Supervisor) -> Result<String, Outcome> {
-    tool(Command::new("etcd").arg("--version"), GET_ETCD)?;
+    require("etcd", "--version", GET_ETCD)?;
     let mut members = Vec::new();
     for number in 1..=3 {
         let peer = format!("http://127.0.0.1:{}", free_port()?);
@@ -63,7 +63,7 @@ pub fn postgres(supervisor: &Supervisor, name: &str) -> Result<String, Outcome> 
 
 /// Starts a Redis that syncs each write before it answers. Otherwise a restart could repeat a fencing token.
 pub fn redis(supervisor: &Supervisor) -> Result<String, Outcome> {
-    tool(Command::new("redis-server").arg("--version"), GET_REDIS)?;
+    require("redis-server", "--version", GET_REDIS)?;
     let (folder, port) = (supervisor.folder("redis"), free_port()?);
     create_dir(&folder)?;
     let words = format!("--bind 127.0.0.1 --port {port} --appendonly yes --appendfsync always");
@@ -74,7 +74,7 @@ pub fn redis(supervisor: &Supervisor) -> Result<String, Outcome> {
 
 /// One broker. It does not sync its log, so the log survives a kill of the process, but not a power failure.
 pub fn kafka(supervisor: &Supervisor, more: &[&str]) -> Result<String, Outcome> {
-    tool(Command::new("java").arg("-version"), kafka::GET_KAFKA)?;
+    kafka::require_java()?;
     let (folder, port) = (supervisor.folder("kafka"), free_port()?);
     create_dir(&folder)?;
     // After a kill, the new process can register only when the session of the old one has expired.
@@ -90,7 +90,7 @@ pub fn kafka(supervisor: &Supervisor, more: &[&str]) -> Result<String, Outcome> 
 
 /// Starts a memcached, which loses all items in a kill.
 pub fn memcached(supervisor: &Supervisor) -> Result<String, Outcome> {
-    tool(Command::new("memcached").arg("-V"), GET_MEMCACHED)?;
+    require("memcached", "-V", GET_MEMCACHED)?;
     let port = free_port()?;
     let words = format!("-u nobody -l 127.0.0.1 -U 0 -p {port}");
     start(supervisor, "memcached", command("memcached", &words), port)

@@ -16,7 +16,7 @@ pub fn show(options: Options) -> Result<(), Outcome> {
     let batches = [vec!["pay 4711", "pay 4712"], vec!["pay 4713"]];
     let batches = batches.map(|batch| batch.into_iter().map(String::from).collect::<Vec<_>>());
     block_on(nodes!(options, write_segment(folder.path(), &batches)))?;
-    let mut dump = java("kafka.tools.DumpLogSegments")?;
+    let mut dump = java("org.apache.kafka.tools.DumpLogSegments")?;
     dump.args(["--deep-iteration", "--print-data-log", "--files"]);
     dump.arg(folder.path().join(SEGMENT));
     let output = tool(&mut dump, GET_KAFKA)?;
