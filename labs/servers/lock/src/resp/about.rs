@@ -27,6 +27,7 @@ fn describe(spec: &Spec) -> Frame {
         Keys::No => (0, 0, 0),
         Keys::First => (1, 1, 1),
         Keys::All => (1, -1, 1),
+        Keys::Pairs => (1, -1, 2),
     };
     let flags = spec.flags.split_whitespace().map(Frame::simple).collect();
     Frame::Array(vec![

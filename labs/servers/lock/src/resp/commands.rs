@@ -34,6 +34,8 @@ pub(crate) enum Keys {
     No,
     First,
     All,
+    /// Keys and values alternate.
+    Pairs,
 }
 
 /// Builds a slice of [`Spec`]s. Each row has the name, the arity, the flags, the keys, an optional
@@ -85,6 +87,9 @@ pub(crate) static COMMANDS: &[Spec] = table! {
     "lock.acquire" -5 "write denyoom fast"  First |t, s, c| locks::acquire(t, s, c);
     "lock.release"  3 "write fast"          First |t, _, c| locks::release(t, c);
     "lock.renew"    5 "write fast"          First |t, _, c| locks::renew(t, c);
+    "mget"         -2 "readonly fast"       All   |t, _, c| strings::mget(t, c);
+    "mset"         -3 "write denyoom"       Pairs |t, _, c| strings::mset(t, c, false);
+    "msetnx"       -3 "write denyoom"       Pairs |t, _, c| strings::mset(t, c, true);
     "multi"         1 CONNECTION            No    |_, s, _| transactions::multi(s);
     "persist"       2 "write fast"          First |t, _, c| strings::persist(t, c);
     "pexpire"      -3 "write fast"          First |t, _, c| strings::expire(t, c, MILLIS);
@@ -182,10 +187,7 @@ impl LookupError {
         match self {
             LookupError::Command => unknown_command(cmd),
             LookupError::Subcommand => unknown_subcommand(cmd),
-            LookupError::Arguments(spec) => Response::error(format!(
-                "ERR wrong number of arguments for '{}' command",
-                spec.name
-            )),
+            LookupError::Arguments(spec) => wrong_arguments(spec.name),
         }
     }
 }
@@ -241,6 +243,12 @@ fn help(parent: &str, subcommands: &[Spec]) -> Response {
         "{parent} <subcommand> [<arg> ...]. Subcommands are:"
     ));
     Response::Frame(Frame::Array([heading].into_iter().chain(names).collect()))
+}
+
+pub(crate) fn wrong_arguments(name: &str) -> Response {
+    Response::error(format!(
+        "ERR wrong number of arguments for '{name}' command"
+    ))
 }
 
 pub(crate) fn syntax_error() -> Response {

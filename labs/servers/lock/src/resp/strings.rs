@@ -4,13 +4,14 @@
 //! lease. Options are case-insensitive and can come in any order. Where one function handles a pair
 //! like `TTL` and `PTTL`, `unit_millis` is 1000 for seconds and 1 for milliseconds.
 
-use super::commands::{not_an_integer, quote, syntax_error};
+use super::commands::{not_an_integer, quote, syntax_error, wrong_arguments};
 use super::reply::Response;
 use super::turn::Turn;
-use crate::wire::{Command, Frame, integer};
+use crate::wire::{Command, Frame, MAX_COMMAND, integer};
 use dist_lock::LEASE_BYTES;
 use dist_lock::{Name, Owner};
 use dist_lock::{Reply, Request, TimeLeft, When};
+use std::collections::BTreeMap;
 use std::ops::RangeBounds;
 use std::time::Duration;
 
@@ -75,14 +76,77 @@ pub(crate) fn reserve_or_reject(
 
     match lookup(turn, name) {
         Some(old) if fits || value.len() <= old.as_bytes().len() => None,
-        _ => Some(Response::error(
-            "OOM command not allowed: the table is full; delete names, or give them a time to live",
-        )),
+        _ => Some(table_is_full()),
     }
+}
+
+fn table_is_full() -> Response {
+    Response::error(
+        "OOM command not allowed: the table is full; delete names, or give them a time to live",
+    )
 }
 
 pub(crate) fn get(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     Response::value(lookup(turn, &Name::new(cmd.arg(1))))
+}
+
+/// `MGET key [key …]`
+pub(crate) fn mget(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
+    let mut values = Vec::new();
+    let mut bytes = 0;
+    for key in cmd.from(1) {
+        let value = lookup(turn, &Name::new(key));
+        // A short command could otherwise ask for thousands of copies of a large value.
+        bytes += value.as_ref().map_or(0, |value| value.as_bytes().len());
+        if bytes > MAX_COMMAND {
+            return Response::error("ERR the values are too long for one MGET: ask for fewer");
+        }
+        values.push(Response::value(value).into_frame());
+    }
+    Response::Frame(Frame::Array(values))
+}
+
+/// `MSET key value [key value …]`, or `MSETNX` if `only_new`. Either stores all values or none.
+pub(crate) fn mset(turn: &mut Turn<'_, '_>, cmd: Command<'_>, only_new: bool) -> Response {
+    let args: Vec<&[u8]> = cmd.from(1).collect();
+    let (pairs, []) = args.as_chunks() else {
+        return wrong_arguments(&quote(cmd.arg(0)).to_ascii_lowercase());
+    };
+    let values: BTreeMap<Name, &[u8]> = pairs
+        .iter()
+        .map(|[key, value]| (Name::new(key), *value))
+        .collect();
+
+    let new_names = values
+        .keys()
+        .filter(|name| lookup(turn, name).is_none())
+        .count();
+    if only_new && new_names < values.len() {
+        return Response::bool(false);
+    }
+    for (name, value) in &values {
+        if let Some(err) = reserve_or_reject(turn, name, value) {
+            return err;
+        }
+    }
+    if new_names
+        > turn
+            .cx
+            .cfg()
+            .max_names
+            .saturating_sub(turn.server.lock.table.len())
+    {
+        return table_is_full();
+    }
+
+    for (name, value) in values {
+        put(turn, name, value, None, When::Always);
+    }
+    if only_new {
+        Response::bool(true)
+    } else {
+        Response::Ok
+    }
 }
 
 /// The options that follow `SET key value`.

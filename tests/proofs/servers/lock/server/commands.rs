@@ -242,6 +242,8 @@ fn a_full_table_takes_no_new_name_and_still_serves_the_old_ones() {
         }
         assert_eq!(client.ask("SET a 2").await, ok());
         assert_eq!(client.ask("DEL b").await, int(1));
+        assert!(is_error(&client.ask("MSET c 1 d 1").await, "OOM"));
+        assert_eq!(client.ask("EXISTS c d").await, int(0));
         assert_eq!(client.ask("SET c 1").await, ok());
     });
 }
@@ -273,4 +275,21 @@ fn names_and_values_have_a_common_limit() {
         advance(Duration::from_secs(1)).await;
         assert_eq!(client.ask(&format!("SET e {long}")).await, ok());
     });
+}
+
+#[test]
+fn several_keys_are_stored_together_or_not_at_all() {
+    session(vec![
+        ("MSETNX a 1 b 2", int(1)),
+        ("MSETNX c 3 b 4", int(0)),
+        (
+            "MGET a b c",
+            Frame::Array(vec![text("1"), text("2"), Frame::Null]),
+        ),
+        ("PEXPIRE b 1000", int(1)),
+        ("MSET b 5 c 6 b 7", ok()),
+        ("MGET b c", Frame::Array(vec![text("7"), text("6")])),
+        ("PTTL b", int(-1)),
+    ]);
+    errors(&[("MSET a 1 b", "ERR wrong number of arguments for 'mset'")]);
 }

@@ -11,7 +11,11 @@ use tokio::task::{LocalSet, spawn_blocking, yield_now};
 /// Scripts that need little of Lua's memory, but ask the server for hundreds of megabytes. `many`
 /// holds the same string of 500 kB a thousand times.
 #[cfg(target_os = "linux")]
-const GREEDY: [(&str, &str); 6] = [
+const GREEDY: [(&str, &str); 7] = [
+    (
+        "redis.call('set', 'k', big) for i = 1, #many do many[i] = 'k' end return redis.call('mget', unpack(many))",
+        "too long for one MGET",
+    ),
     (
         "return redis.call('exists', unpack(many))",
         "a script's command has at most",
