@@ -61,23 +61,35 @@ pub(crate) fn reserve_or_reject(
     name: &Name,
     value: &[u8],
 ) -> Option<Response> {
+    reserve_all_or_reject(turn, &[(name, value)])
+}
+
+/// Reserves room for all `entries` in one step, because counting the table again would forget the
+/// earlier reservations.
+fn reserve_all_or_reject(turn: &mut Turn<'_, '_>, entries: &[(&Name, &[u8])]) -> Option<Response> {
     let cfg = turn.cx.cfg();
     let now = turn.cx.now();
-    let bytes = name.as_bytes().len() + value.len() + LEASE_BYTES;
+    let size = |(name, value): &(&Name, &[u8])| name.as_bytes().len() + value.len() + LEASE_BYTES;
+    let bytes = entries.iter().map(size).sum();
     let table = &mut turn.server.lock.table;
-    let has_free_slot = table.len() < cfg.max_names;
+    let free_slots = cfg.max_names.saturating_sub(table.len());
     let fits = turn
         .server
         .usage
         .try_reserve(bytes, cfg.max_bytes, table, now);
-    if has_free_slot && fits {
+    if fits && entries.len() <= free_slots {
         return None;
     }
 
-    match lookup(turn, name) {
-        Some(old) if fits || value.len() <= old.as_bytes().len() => None,
-        _ => Some(table_is_full()),
+    let mut new_names = 0;
+    for (name, value) in entries {
+        match lookup(turn, name) {
+            Some(old) if fits || value.len() <= old.as_bytes().len() => {}
+            None if fits && new_names < free_slots => new_names += 1,
+            _ => return Some(table_is_full()),
+        }
     }
+    None
 }
 
 fn table_is_full() -> Response {
@@ -117,26 +129,12 @@ pub(crate) fn mset(turn: &mut Turn<'_, '_>, cmd: Command<'_>, only_new: bool) ->
         .map(|[key, value]| (Name::new(key), *value))
         .collect();
 
-    let new_names = values
-        .keys()
-        .filter(|name| lookup(turn, name).is_none())
-        .count();
-    if only_new && new_names < values.len() {
+    if only_new && values.keys().any(|name| lookup(turn, name).is_some()) {
         return Response::bool(false);
     }
-    for (name, value) in &values {
-        if let Some(err) = reserve_or_reject(turn, name, value) {
-            return err;
-        }
-    }
-    if new_names
-        > turn
-            .cx
-            .cfg()
-            .max_names
-            .saturating_sub(turn.server.lock.table.len())
-    {
-        return table_is_full();
+    let entries: Vec<_> = values.iter().map(|(name, value)| (name, *value)).collect();
+    if let Some(err) = reserve_all_or_reject(turn, &entries) {
+        return err;
     }
 
     for (name, value) in values {
