@@ -146,7 +146,9 @@ fn manifest_dir_edits(sources: &Sources, code_dir: &str) -> Vec<Edit> {
 /// postcard 2 renamed. `update` replaces that code, but never sees a submission, a backup or a
 /// hunt, and skips a lab that it can't merge.
 fn migrate(source: &str) -> String {
-    source.replace("postcard::to_stdvec(", "postcard::to_vec(")
+    source
+        .replace("to_stdvec", "to_vec")
+        .replace("to_allocvec", "to_vec")
 }
 
 /// Returns the files that change when we restore the [derived traits](own_traits).
