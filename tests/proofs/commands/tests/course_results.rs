@@ -224,11 +224,17 @@ fn settling_an_unknown_sender_gives_no_student_its_grade() {
     arrive(&class, &download, "--student larks --settle zero").has("larks (isn't on the roster)");
     assert!(!grades(&class).contains("1="));
 
+    arrive(&class, &download, "--student Ann --settle accept")
+        .ends_with(2)
+        .has("no upload to accept");
     let everyone = "--student Ann --student Bo --student Cy --settle zero";
     arrive(&class, &download, everyone).ends_with(0);
     arrive(&class, &download, "").ends_with(0);
     arrive(&class, &[], "").ends_with(0);
     assert_eq!(grades(&class), "1=0 2=0 3=0");
+
+    arrive(&class, &["owls_1_11_report.pdf"], "").ends_with(1);
+    assert_eq!(class.result("results", "Ann")["status"], "needs_a_look");
 }
 
 #[test]
@@ -374,6 +380,31 @@ fn an_old_export_is_not_fresh_after_a_spreadsheet_has_saved_it() {
         arrive(&class, &[], "--roster roster").has("newer than the last one: Ann, ");
         assert_eq!(to_import(&class), "", "{roster}");
     }
+}
+
+#[test]
+fn a_roster_is_old_once_any_run_has_used_it() {
+    let class = exported_once("results_roster_without_report");
+    export_from_canvas(&class, 2, ["11.00", "12.00", "0.00"]);
+    grade_download(&class, &["cy_3_31_13.pdf"], "--roster roster");
+    arrive(&class, &[], "--roster roster");
+    assert_eq!(to_import(&class), "");
+    assert_eq!(grades(&class), "3=13");
+
+    export_from_canvas(&class, 3, ["11.00", "12.00", "13.00"]);
+    grade_download(&class, &["bo_2_32_22.pdf"], "");
+    arrive(&class, &[], "--roster roster");
+    assert_eq!(to_import(&class), "2=22");
+}
+
+#[test]
+fn a_first_export_does_not_trust_an_earlier_runs_roster() {
+    let class = class("results_inherited_roster");
+    export_from_canvas(&class, 1, ["", "", ""]);
+    grade_download(&class, &["ann_1_20_11.pdf"], "--roster roster");
+    arrive(&class, &[], "");
+    assert_eq!(to_import(&class), "");
+    assert_eq!(grades(&class), "1=11 2=0 3=0");
 }
 
 #[test]
@@ -804,7 +835,7 @@ fn points_are_scaled_to_the_gradebooks_maximum_only_when_asked() {
         for file in ["results/canvas.csv", "results/moodle.csv"] {
             assert!(!class.copy.path(file).exists(), "{file}");
         }
-        for (options, suffix) in [("--scale", ""), ("", "-all")] {
+        for (options, suffix) in [("--scale --roster export", ""), ("", "-all")] {
             grade_download(&class, &[], &format!("--report {kind} {options}")).has("1000");
             let text = class.copy.read(&format!("results/{kind}{suffix}.csv"));
             assert!(text.contains(",366.67"), "{text}");

@@ -492,6 +492,24 @@ fn an_accepted_route_stays_accepted_until_the_work_changes() {
 }
 
 #[test]
+fn an_untouched_handout_is_not_the_work_that_was_accepted() {
+    let class = on_the_wrong_route("route_accepted_untouched");
+    let handout = hand_out(&class.copy, "route_accepted_handout", "one");
+    fs::remove_dir_all(class.copy.path("in/ann")).unwrap();
+    class.hand_in("ann/toy/src/lib.rs", LIBRARY);
+    let solved = class.copy.read("solutions/toy/src/tasks.rs");
+    class.hand_in("ann/toy/src/tasks.rs", &solved);
+    class.hand_in("ann/toy-orig/src/lib.rs", &handout.read(LIB));
+    class.hand_in("ann/toy-orig/src/whole.rs", &handout.read(WHOLE));
+
+    class.grade("--no-sandbox --stages 1").ends_with(1);
+    class
+        .grade("--no-sandbox --stages 1 --student ann --settle accept")
+        .ends_with(0);
+    assert_eq!(class.result("results", "ann")["points"], 10);
+}
+
+#[test]
 fn a_submission_is_not_graded_on_the_wrong_route() {
     let class = Class::new("route_guess");
     add_route(&class.copy);

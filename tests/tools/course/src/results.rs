@@ -90,6 +90,9 @@ pub struct Course {
     pub named_title: Option<String>,
     /// The complete roster, even in a shard. A later run without `--roster` reuses it.
     pub roster: Option<Roster>,
+    /// Whether this run relies on an earlier run's export of the gradebook.
+    #[serde(skip)]
+    pub has_old_export: bool,
     /// The digests of the rosters that earlier runs used.
     #[serde(default)]
     pub earlier_rosters: BTreeSet<String>,

@@ -121,6 +121,9 @@ pub fn build_course(
         assignment: name.cloned(),
         title: named_title.clone().or(planned_title),
         named_title,
+        has_old_export: roster
+            .as_ref()
+            .is_none_or(|roster| roster.latest_exports.is_empty()),
         roster,
         is_group_work: options.groups,
         is_scaled: options.output.scale,

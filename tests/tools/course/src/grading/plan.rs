@@ -97,7 +97,12 @@ impl Plan<'_> {
     /// Returns what the instructor has decided about these uploads, in this run or an earlier one.
     fn decision(&self, student: &Student, stored: Option<&Record>) -> Option<Decision> {
         let is_withdrawn = self.options.replace && !self.options.replaces_all();
-        let earlier = stored.filter(|old| !is_withdrawn && old.digest == Some(student.digest()));
+        let is_same_question = |old: &&Record| {
+            // An unmatched upload that arrived since then may be this student's work.
+            let is_known = student.waits_for.is_none() || student.waits_for == old.waits_for;
+            is_known && old.digest == Some(student.digest())
+        };
+        let earlier = stored.filter(is_same_question).filter(|_| !is_withdrawn);
         self.options.settle.or(earlier.and_then(|old| old.decision))
     }
 
@@ -126,6 +131,11 @@ impl Plan<'_> {
                 }
                 Ok(old) if is_absent || !labels.eq(&old.uploads) => {
                     "it's about other files. Name the download that it was graded from".into()
+                }
+                Ok(_)
+                    if self.options.settle == Some(Decision::Accept) && !student.has_uploads() =>
+                {
+                    "there's no upload to accept. Find the files, or use `--settle zero`".into()
                 }
                 Ok(_) => continue,
             };

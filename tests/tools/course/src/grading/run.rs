@@ -210,10 +210,11 @@ impl<'a> Run<'a> {
 
         // Running the tests can raise doubts too. The instructor only accepted the points that the
         // stored result has, and not whatever a later problem with the machine leaves of them.
+        let is_accepted = |old: &Record| self.options.settle.is_some() || !old.needs_a_look();
         let has_known_points = record.report.is_some()
-            && stored
-                .as_ref()
-                .is_some_and(|old| old.report.is_some() && old.points == record.points);
+            && stored.as_ref().is_some_and(|old| {
+                is_accepted(old) && old.report.is_some() && old.points == record.points
+            });
         if decision == Some(Decision::Accept) && record.needs_a_look() && has_known_points {
             record.status = Status::Graded;
             record.is_final = true;

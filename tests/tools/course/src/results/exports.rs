@@ -8,7 +8,7 @@
 //! - We haven't seen any of its students' entries before.
 //! - It's the first roster to show a grade that we exported, so it was downloaded after that import.
 //!
-//! With any other roster, no grade is safe to import.
+//! With any other roster, or with one that an earlier run left us, no grade is safe to import.
 
 use super::Course;
 use super::gradebook::shows_grade;
@@ -45,7 +45,8 @@ pub struct Entry<'a> {
     /// When the grade was last modified, in Moodle's words. It's empty for Canvas.
     pub graded_at: &'a str,
     /// Identifies the file that the entry is from. Each section of a class may have its own.
-    pub source: &'a str,
+    /// It's `None` if this run wasn't given that file.
+    pub source: Option<&'a str>,
 }
 
 /// What an export does with one student's grade.
@@ -77,7 +78,7 @@ pub fn decide<'a>(
 
     let mut actions = BTreeMap::new();
     for (&student, entry) in entries {
-        let is_fresh = fresh.contains(entry.source);
+        let is_fresh = entry.source.is_some_and(|source| fresh.contains(source));
         let history = histories.entry(student.clone()).or_default();
         history.observe(entry, is_fresh);
         if let Some(&grade) = grades.get(student) {
@@ -95,17 +96,17 @@ fn find_fresh_sources<'a>(
     let mut proven = BTreeSet::new();
     for (&student, entry) in entries {
         if let Some(history) = histories.get(student) {
-            familiar.insert(entry.source);
+            familiar.extend(entry.source);
             let is_among = |numbers: &[f64]| numbers.iter().any(|number| entry.shows(*number));
             if is_among(&history.awaited) && !is_among(&history.seen) {
-                proven.insert(entry.source);
+                proven.extend(entry.source);
             }
         }
     }
 
     entries
         .values()
-        .map(|entry| entry.source)
+        .filter_map(|entry| entry.source)
         .filter(|source| proven.contains(source) || !familiar.contains(source))
         .collect()
 }
@@ -238,7 +239,7 @@ mod tests {
             let entry = Entry {
                 cell: (!cell.is_empty()).then_some(cell),
                 graded_at: entry[cell.len()..].trim(),
-                source: "",
+                source: Some(""),
             };
             (name, entry)
         });

@@ -150,10 +150,11 @@ impl<'a> Column<'a> {
             // An unmatched sender's IDs may be another student's.
             .filter(|(_, identity)| !identity.is_unmatched)
             .filter_map(|(student, identity)| {
+                let source = roster.export_of(identity)?;
                 let entry = Entry {
                     cell: self.cell(identity),
                     graded_at: &identity.graded_at,
-                    source: roster.export_of(identity)?,
+                    source: (!course.has_old_export).then_some(source.as_str()),
                 };
                 Some((student, entry))
             })
@@ -301,6 +302,21 @@ fn has_same_id(a: &str, b: &str) -> bool {
     let id =
         |title: &str| roster::without_assignment_id(title).map(|name| folded(&title[name.len()..]));
     id(a).is_some() && id(a) == id(b)
+}
+
+/// Records the roster's entries in a run that doesn't export to the gradebook `kind`. Otherwise a
+/// later run would take the same roster for a fresh one.
+pub fn observe(course: &Course, kind: ReportKind, histories: &mut Histories) {
+    let Ok(roster) = export_for(course, kind) else {
+        return;
+    };
+    let labels = roster.moodle_labels();
+    let title = match kind {
+        ReportKind::Moodle => &labels.grade,
+        _ => course.column_title(),
+    };
+    let entries = Column::find(course, title).entries(course, roster);
+    exports::decide(histories, &entries, &BTreeMap::new());
 }
 
 /// Builds `canvas.csv`. Canvas expects the first five columns in this order. It finds a student by

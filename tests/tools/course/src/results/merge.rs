@@ -10,6 +10,7 @@ use super::{Course, gradebook, rows, siblings, sources};
 use crate::options::{Merge, Output, Shard};
 use crate::roster::index::Index;
 use crate::roster::{self, Roster};
+use crate::submissions::selection::Decision;
 use crate::text::print_escaped;
 use lab_base::error::Error;
 use lab_base::style;
@@ -508,9 +509,14 @@ fn import_result(
             .has_replaced(stored, &new)
             .then_some("a later run replaced the part's result");
         // A part from CI doesn't know what the instructor has decided.
-        let is_same_question = new.needs_a_look() && new.digest == stored.digest;
-        let settled =
-            (stored.decision.is_some() && is_same_question).then_some("you settled this row");
+        let decision = stored.decision.filter(|_| new.digest == stored.digest);
+        let settled = decision
+            .filter(|decision| *decision == Decision::Zero || new.needs_a_look())
+            .map(|_| "you settled this row");
+        if new.decision.is_none() && decision.is_some() {
+            new.decision = decision;
+            is_edited = true;
+        }
         if store.is_reassigned(stored, &arrival) {
             new.status = Status::NeedsALook;
             new.note = REASSIGNED.into();

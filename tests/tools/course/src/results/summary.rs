@@ -13,6 +13,12 @@ use lab_core::workbook::durable;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+/// The gradebooks that we export to, with the name of their files and of their histories.
+const GRADEBOOKS: [(ReportKind, &str); 2] = [
+    (ReportKind::Canvas, "canvas"),
+    (ReportKind::Moodle, "moodle"),
+];
+
 impl Course {
     /// Ends a run. Returns true if no row needs a look from the instructor, and nothing keeps a
     /// grade out of the gradebooks.
@@ -119,27 +125,39 @@ impl Course {
         }
     }
 
+    /// Marks the roster as used in a run that doesn't write the gradebook `name`. Before the first
+    /// export, the instructor may still be trying out the options.
+    fn remember_roster(&mut self, kind: ReportKind, name: &str, dir: &Path) -> Result<(), Error> {
+        let Some(mut histories) = self.exports.remove(name) else {
+            return Ok(());
+        };
+        gradebook::observe(self, kind, &mut histories);
+        self.exports.insert(name.into(), histories);
+        self.write(dir)
+    }
+
     /// Writes each gradebook that `--report` asks for, with its feedback zip. Returns false if a
     /// grade can't be exported until the instructor fixes something.
     fn write_gradebooks(&mut self, output: &Output, records: &[Record]) -> Result<bool, Error> {
         let mut is_complete = true;
-        for kind in &output.reports {
-            let name = match kind {
-                ReportKind::Canvas => "canvas",
-                ReportKind::Moodle => "moodle",
-                ReportKind::Gradescope | ReportKind::Classroom50 => continue,
-            };
+        for (kind, name) in GRADEBOOKS {
+            if !output.reports.contains(&kind) {
+                self.remember_roster(kind, name, &output.dir)?;
+                continue;
+            }
+
             let path = output.dir.join(format!("{name}.csv"));
             let path_of_all = output.dir.join(format!("{name}-all.csv"));
             // An earlier run's files must not be mistaken for this run's.
             record::remove_if_exists(&path)?;
             record::remove_if_exists(&path_of_all)?;
-            feedback_zip::write(self, records, *kind, &output.dir)?;
+            feedback_zip::write(self, records, kind, &output.dir)?;
 
-            let grades = match Grades::new(self, records, *kind) {
+            let grades = match Grades::new(self, records, kind) {
                 Ok(grades) => grades,
                 Err(reason) => {
                     print_escaped(&format!("{name}.csv wasn't written: {reason}\n"));
+                    self.remember_roster(kind, name, &output.dir)?;
                     is_complete = false;
                     continue;
                 }
@@ -207,10 +225,7 @@ fn write_gradebook(book: &Gradebook, path: &Path, path_of_all: &Path) -> Result<
 }
 
 fn warn_about_stale_gradebooks(output: &Output) {
-    for (kind, name) in [
-        (ReportKind::Canvas, "canvas"),
-        (ReportKind::Moodle, "moodle"),
-    ] {
+    for (kind, name) in GRADEBOOKS {
         if !output.reports.contains(&kind) && output.dir.join(format!("{name}.csv")).exists() {
             style::put(&format!(
                 "{name}.csv is from an earlier run: use `--report {name}` to update it\n"

@@ -263,8 +263,14 @@ impl Skeleton {
             self.earlier_releases
                 .contains(&workbook_path, &checksums::hash_of(bytes))
         };
+        let is_handed_out = |bytes: &Vec<u8>| {
+            path == Path::new(LIBRARY) && is_same_text(bytes, self.handed_out_library.as_bytes())
+        };
         !is_same_file(&work.files, &self.files, path)
-            && !work.files.get(path).is_some_and(is_earlier)
+            && !work
+                .files
+                .get(path)
+                .is_some_and(|bytes| is_earlier(bytes) || is_handed_out(bytes))
     }
 
     /// Returns true if none of the Rust files [is changed](Self::is_changed).
