@@ -14,7 +14,7 @@ use lab_source::modules;
 use lab_source::rust_text::tokens;
 use lab_source::skeleton::Sources;
 use std::fs;
-use std::path::Path;
+use std::path::{Component, Path};
 use toml::{Table, Value};
 use walkdir::{DirEntry, WalkDir};
 
@@ -78,8 +78,7 @@ fn manifest(root: &Path, graded: &str, name: &str, code_dir: &str) -> Result<Tab
 pub struct LearnerFiles {
     /// The files in `src` that are text.
     pub sources: Sources,
-    /// Their own tests, the README, and the other files in `src`. The rules don't let their code
-    /// include anything else, and the package may also have a server's data in it.
+    /// Their own tests, the README, and anything else that their code includes.
     pub others: Files,
 }
 
@@ -88,7 +87,7 @@ impl LearnerFiles {
     pub fn read(dir: &Path) -> Result<LearnerFiles, String> {
         let mut sources = Sources::new();
         let mut others = Files::new();
-        for (path, bytes) in read_files(dir, &["src", "tests", "README.md"])? {
+        for (path, bytes) in read_used_files(dir)? {
             match String::from_utf8(bytes) {
                 Ok(text) if path.starts_with("src") => _ = sources.insert(path, migrate(&text)),
                 Ok(text) => _ = others.insert(path, text.into()),
@@ -121,6 +120,38 @@ impl LearnerFiles {
         // These come last, so that the compiler sees a source that isn't UTF-8, and says so.
         workspace.add_files(code_dir, self.others.clone());
         Ok(workspace)
+    }
+}
+
+/// Reads `src`, `tests`, the README, and the files that the code there includes. The rest of the
+/// package can be large, because a server may keep its data in it.
+fn read_used_files(dir: &Path) -> Result<Files, String> {
+    let mut files = read_files(dir, &["src", "tests", "README.md"])?;
+    loop {
+        let mut sources: Sources = files
+            .iter()
+            .filter_map(|(path, bytes)| Some((path.clone(), str::from_utf8(bytes).ok()?.into())))
+            .collect();
+        // The search only starts at the library.
+        let library = sources.entry(modules::LIBRARY.into()).or_default();
+        library.push_str("\n#[path = \"../tests/mine.rs\"] mod mine;");
+
+        let inclusions = modules::inclusions(&sources);
+        let missing: Vec<&str> = inclusions
+            .iter()
+            .filter_map(|inclusion| inclusion.target.as_deref())
+            .filter(|path| {
+                path.components()
+                    .all(|part| matches!(part, Component::Normal(_)))
+            })
+            .filter(|path| !files.contains_key(*path) && dir.join(path).is_file())
+            .filter_map(Path::to_str)
+            .collect();
+        let included = read_files(dir, &missing)?;
+        if included.is_empty() {
+            return Ok(files);
+        }
+        files.extend(included);
     }
 }
 
