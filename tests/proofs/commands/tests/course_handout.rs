@@ -618,8 +618,11 @@ fn a_real_handout_only_describes_the_assigned_route_and_the_help_that_it_has() {
             }
 
             let lab = ours.read_lab(name, route).unwrap();
-            let mut assigned =
-                Vec::from_iter(lab.stages.iter().flat_map(|stage| stage.tasks.clone()));
+            let mut assigned: Vec<String> = lab
+                .stages
+                .iter()
+                .flat_map(|stage| stage.tasks.clone())
+                .collect();
             assigned.sort();
             tasks.sort();
             assert_eq!(tasks, assigned, "{name} {route}");

@@ -63,8 +63,8 @@ pub fn server(program: &Path, data: &Path, restore: Option<&Path>) -> Result<Pro
     spawn(&mut command, client)
 }
 
-/// Runs a `snapshot` command that needs no server, and returns its output. etcd 3.4 only has these in `etcdctl`, and 3.6 only
-/// in `etcdutl`.
+/// Runs a `snapshot` command that needs no server, and returns its output. etcd 3.4 only has these
+/// in `etcdctl`, and 3.6 only in `etcdutl`.
 pub fn offline_snapshot(action: &str, file: &Path, options: &[&str]) -> Result<String, Outcome> {
     let program = if runs("etcdutl", "version") {
         "etcdutl"

@@ -104,7 +104,8 @@ pub fn broker(folder: &Path, port: u16, settings: &[&str]) -> Result<Command, Ou
     Ok(command)
 }
 
-/// Returns `NotRun` unless `java` works and is new enough. On macOS it always exists, but may only print an error.
+/// Returns `NotRun` unless `java` works and is new enough. On macOS it always exists, but may only
+/// print an error.
 pub fn require_java() -> Result<(), Outcome> {
     let mut java = Command::new("java");
     java.args(["-XshowSettings:properties", "-version"]);

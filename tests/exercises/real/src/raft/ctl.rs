@@ -64,8 +64,8 @@ impl Ctl {
         })
     }
 
-    /// Runs a command, and returns its result as JSON. Use this to read a value, because the default output's columns change
-    /// from one version to the next. Fails if the command does.
+    /// Runs a command, and returns its result as JSON. Use this to read a value, because the
+    /// default output's columns change from one version to the next. Fails if the command does.
     pub fn json(&self, words: &[&str]) -> Result<Value, Outcome> {
         let output = self
             .spawn(&[words, &["--write-out=json"]].concat())?

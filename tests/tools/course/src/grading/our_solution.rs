@@ -52,7 +52,7 @@ impl OurSolution {
         }
 
         let reference = skeleton::read_sources(&workbook.solution_folder(&lab.name))?;
-        for route in [Route::Guided, Route::Whole] {
+        for route in Route::ALL {
             if route == Route::Guided || lab.has_routes() {
                 let files = learner_sources::to_files(&route.select(reference.clone()));
                 ours.by_route.insert(route, files);

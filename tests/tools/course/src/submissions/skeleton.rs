@@ -9,7 +9,7 @@ use lab_core::source::learner_sources::{self, Files};
 use lab_core::workbook::checksums;
 use lab_core::workbook::checksums::skeletons::Skeletons;
 use lab_core::workbook::{PROOFS, Workbook};
-use lab_source::modules::{LIBRARY, is_within};
+use lab_source::modules::{LIBRARY, as_mod_rs, is_within};
 use lab_source::route::{Route, block, ownership};
 use lab_source::rust_text;
 use std::borrow::Cow;
@@ -297,7 +297,7 @@ impl Skeleton {
             let alternative = if path.ends_with("mod.rs") {
                 path.parent().unwrap_or(path).with_extension("rs")
             } else {
-                path.with_extension("").join("mod.rs")
+                as_mod_rs(path)
             };
             if !files.contains_key(&alternative) && !self.withheld.contains(path) {
                 files.entry(path.clone()).or_insert_with(|| bytes.clone());

@@ -23,7 +23,7 @@ pub struct Block {
     /// The complete lines, including the two markers.
     lines: Range<usize>,
     /// The lines between the markers.
-    pub code: Range<usize>,
+    code: Range<usize>,
     pub is_on: bool,
 }
 
