@@ -31,7 +31,6 @@ use crate::swarm::{Effort, Swarm, swarm};
 use crate::trace::Trace;
 use failed::Failed;
 use mismatch::describe_mismatch;
-use node::driver::take_probes;
 use node::{Addr, Node};
 use review::Review;
 use sim_trace::protocol::{BACKTRACE, Cost, DEFAULT_SEEDS, Record, Verdict};
@@ -151,10 +150,6 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
     let limit = test.settings.handler_seconds;
     let _watchdog = (channel.is_none() && limit > 0)
         .then(|| Watchdog::start(test.settings.test.clone(), limit));
-    if test.settings.records_probes {
-        // The first call starts the recording.
-        take_probes();
-    }
     let result = panics::catch(|| body(&mut test));
     // Under `cargo lab`, this is the process's only test, so other threads' panics are its own.
     let stray = if channel.is_some() {

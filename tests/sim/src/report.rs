@@ -150,8 +150,6 @@ pub(crate) struct Settings {
     pub(crate) count: bool,
     /// `LAB_DETAILED`: the trace is [detailed](crate::Scenario::detailed).
     pub(crate) detailed: bool,
-    /// `LAB_PROBES`: report which probes the test passes.
-    pub(crate) records_probes: bool,
     /// `LAB_PART`: the [part](Trace::part) of the test to replay.
     pub(crate) part: Option<u64>,
     /// `LAB_TAKEOVER`: [`Takeover::after`] followed by the choices, separated by commas.
@@ -191,7 +189,6 @@ impl Settings {
             takeover: env_text("LAB_TAKEOVER").as_deref().map(parse_takeover),
             parts: 0,
             detailed: env_flag("LAB_DETAILED"),
-            records_probes: env_flag("LAB_PROBES"),
         }
     }
 

@@ -6,8 +6,6 @@ use super::failed::Failed;
 use crate::key::{FaultKey, KIT_VERSION};
 use crate::panics::{self, Panic};
 use crate::scenario::names::{name_remaining, without_addresses};
-use crate::trace::line_of;
-use node::driver::take_probes;
 use sim_trace::protocol::{Record, Verdict};
 
 /// The version of the [`Record`] format.
@@ -46,11 +44,6 @@ impl Test {
             None
         };
 
-        let mut probes = Vec::new();
-        if self.settings.records_probes {
-            probes.extend(take_probes().into_iter().map(line_of));
-        }
-
         Record {
             v: RECORD_VERSION,
             kit: KIT_VERSION,
@@ -71,7 +64,6 @@ impl Test {
             judged: Some(self.judged_runs).filter(|runs| *runs > 0),
             events: self.events,
             costs: self.costs,
-            probes,
         }
     }
 

@@ -76,9 +76,6 @@ pub struct Record {
     /// The solution's measured costs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub costs: Vec<Cost>,
-    /// With `LAB_PROBES`, the `file:line` of each probe that the test passed.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub probes: Vec<String>,
 }
 
 /// One measured cost of a solution. Lower is better.

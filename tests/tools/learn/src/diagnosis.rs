@@ -3,12 +3,10 @@
 //! Where we have our own version of a task, we find out by experiment. [`swaps`] builds a copy of
 //! the lab with both versions of each task, and [`search`] reruns the failed tests on different
 //! mixes of them. [`first_step`] then compares the failed run with one that uses our version.
-//! Without our versions, [`coverage`] goes by which functions each test ran.
 //!
 //! All of this happens after the results have been shown and saved, and never changes them. Naming
 //! a correct function would send the learner the wrong way, so when in doubt, we say nothing.
 
-mod coverage;
 mod first_step;
 mod own_code;
 mod search;
@@ -23,7 +21,7 @@ use lab_core::build::cargo::Built;
 use lab_core::build::lab_copy::LearnerFiles;
 use lab_core::exec::sandbox;
 use lab_core::run::regressions;
-use lab_core::run::testing::{self, Filter, Settings, Side};
+use lab_core::run::testing::{self, Settings, Side};
 use lab_core::source::authorship::Skeleton;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Kind;
@@ -112,18 +110,8 @@ fn investigate(tested: &Tested<'_>, cancel: &AtomicBool) -> Result<Option<Diagno
     };
 
     let program = Program::build(&replayer, &files, &code, &failed)?;
-    if failed.is_empty() {
+    let Some(program) = program.filter(|_| !failed.is_empty()) else {
         return Ok(None);
-    }
-    let Some(program) = program else {
-        let Some((function, evidence)) = coverage::find(&replayer, tested, &code)? else {
-            return Ok(None);
-        };
-        Stored::new(code_hash, &lab.name, &failed, &[function]).save(workbook)?;
-        return Ok(Some(Diagnosis {
-            text: format!("Look in {}. {evidence}", function.describe()),
-            explained: None,
-        }));
     };
 
     let Some(faulty) = experiment(tested, &program, &failed)? else {
@@ -188,20 +176,6 @@ fn experiment(
         max_faulty: if has_loop { 1 } else { MAX_FAULTY },
     };
     search.run(|mix: &Mix, tests: &[_]| program.failing(mix, tests, &settings))
-}
-
-/// Returns the settings that repeat `tests` as they ran with `settings`, without saving or
-/// printing anything.
-fn rerun_settings(settings: &Settings, tests: &[&TestResult]) -> Settings {
-    Settings {
-        seeds: settings.seeds,
-        seed: settings.seed,
-        keep: settings.keep.clone(),
-        schedule: settings.schedule.clone(),
-        cpu_seconds: settings.cpu_seconds,
-        filter: Filter::Among(tests.iter().map(|test| test.name.clone()).collect()),
-        ..Settings::default()
-    }
 }
 
 /// Describes an experiment in which our versions of `functions` made `failures` tests pass.

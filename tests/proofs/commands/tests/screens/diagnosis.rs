@@ -1,7 +1,7 @@
 //! `cargo lab` names the faulty function in the real lock lab, and keeps quiet when it can't know.
 
+use super::assert_screen;
 use super::terminal::Terminal;
-use super::{CLIENT, RETRY, SET_TIMER, TODO, assert_screen};
 use crate::support::Said;
 use crate::support::laptop::Laptop;
 
@@ -99,31 +99,4 @@ fn a_mistake_in_provided_code_blames_no_task() {
     let harmless = ("if ours {", "if ours && true {");
     let said = lab(&lock_with(&[provided, harmless]), "test lock 1");
     assert!(!said.ends_with(1).out.contains("Look in"), "{said:?}");
-}
-
-#[test]
-#[ignore = "compiles the real runner"]
-fn without_our_version_only_a_function_that_ran_alone_is_named() {
-    let laptop = Laptop::with_settings(&[]);
-    let retrying = laptop
-        .read(CLIENT)
-        .replacen(TODO, SET_TIMER, 1)
-        .replace(TODO, RETRY);
-    laptop.save(CLIENT, &retrying);
-    let said = lab(&laptop, "test rpc 1");
-    assert!(!said.ends_with(1).out.contains("Look in"), "{said:?}");
-
-    // Whichever node starts first, no other function gets to run.
-    for file in [CLIENT, "labs/rpc/src/server.rs"] {
-        let text = laptop.read(file);
-        let boot = text.find("fn boot(").unwrap();
-        let (before, rest) = text.split_at(boot);
-        laptop.save(
-            file,
-            &(before.to_string() + &rest.replacen('{', "{ panic!();", 1)),
-        );
-    }
-    lab(&laptop, "test rpc 1")
-        .has("`boot` (")
-        .has("It's the only function of yours");
 }

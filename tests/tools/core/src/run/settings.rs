@@ -39,8 +39,6 @@ pub struct Settings {
     /// Spend extra time to locate the faulty code: capture a panic's backtrace, and rerun a test
     /// that hit a limit to find the handler that never returned.
     pub locates_fault: bool,
-    /// Report which probes each test passed.
-    pub records_probes: bool,
     /// In a copy that has our versions of the tasks too, the value of `LAB_OURS` that chooses them.
     pub ours: Option<String>,
     /// A limit on each test's CPU time, in place of the lab's.

@@ -286,9 +286,6 @@ impl StageRunner<'_> {
         if let Some(ours) = &settings.ours {
             command.env("LAB_OURS", ours);
         }
-        if settings.records_probes {
-            command.env("LAB_PROBES", "1");
-        }
         if settings.locates_fault {
             command.env("RUST_BACKTRACE", "1");
         }
@@ -309,7 +306,6 @@ fn copy_record(record: Record, result: &mut TestResult) {
     result.runs = record.judged;
     result.costs = record.costs;
     result.events = record.events;
-    result.probes = record.probes;
     result.seed = record.seed;
     result.kept = record.kept;
     result.faults = record.of.filter(|faults| *faults > 0);

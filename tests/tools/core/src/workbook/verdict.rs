@@ -105,9 +105,6 @@ pub struct TestResult {
     /// The length of the trace of a failed random run.
     #[serde(skip)]
     pub events: Option<usize>,
-    /// The `file:line` of each probe that the test passed, if the run recorded them.
-    #[serde(skip)]
-    pub probes: Vec<String>,
     /// What the process printed. It's only shown in the terminal.
     #[serde(skip)]
     pub output: Output,
@@ -285,7 +282,6 @@ impl TestResult {
             runs: None,
             costs: Vec::new(),
             events: None,
-            probes: Vec::new(),
             output: Output::default(),
             hits: None,
             sim_version: None,

@@ -11,7 +11,6 @@
 //! code.
 
 use super::own_code::{Function, OwnCode};
-use super::rerun_settings;
 use super::search::Mix;
 use crate::opening::Replayer;
 use lab_base::build_folder::PROFILE;
@@ -20,7 +19,7 @@ use lab_core::build::cargo::{self, Built, Package};
 use lab_core::build::edits::{self, Edit};
 use lab_core::build::lab_copy::LearnerFiles;
 use lab_core::build::package::Code;
-use lab_core::run::testing::Settings;
+use lab_core::run::testing::{Filter, Settings};
 use lab_core::text::function_path;
 use lab_core::workbook::manifest::Stage;
 use lab_core::workbook::tables::set;
@@ -196,9 +195,16 @@ impl<'c> Program<'c> {
         tests: &[&'t TestResult],
         settings: &Settings,
     ) -> Result<Vec<&'t TestResult>, Error> {
+        // Repeat the tests as they ran, but without saving or printing anything.
         let result = self.replayer().run(&Settings {
             ours: Some(self.selection(mix)),
-            ..rerun_settings(settings, tests)
+            seeds: settings.seeds,
+            seed: settings.seed,
+            keep: settings.keep.clone(),
+            schedule: settings.schedule.clone(),
+            cpu_seconds: settings.cpu_seconds,
+            filter: Filter::Among(tests.iter().map(|test| test.name.clone()).collect()),
+            ..Settings::default()
         })?;
         // A test that we stopped would look like one that failed.
         if self.original.cancel.load(Ordering::Relaxed) {
