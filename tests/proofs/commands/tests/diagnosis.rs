@@ -34,6 +34,40 @@ fn a_helper_of_two_tasks_is_named_in_their_place() {
 }
 
 #[test]
+fn provided_code_that_was_changed_is_named_before_the_task_that_calls_it() {
+    let copy = Copy::solved("diagnosis_provided");
+    let provided = "pub fn zero() -> u64 { 0 }\npub fn one() -> u64 { 1 }\n";
+    copy.write(SOLUTION, &(copy.read(SOLUTION) + provided));
+    copy.write(CODE, &(copy.read(CODE) + provided));
+    copy.edit(CODE, "fold(0,", "fold(zero() * one(),");
+    copy.edit(CODE, "{ 0 }", "{ 7 }");
+    copy.lab("test toy 1")
+        .has("Look in `zero` (lib.rs:")
+        .has("which you changed, or else in task 1.1");
+
+    copy.edit(CODE, "{ 1 }", "{ 2 - 1 }");
+    let said = copy.lab("test toy 1");
+    assert!(!said.has("FAILED").out.contains("Look in"), "{said:?}");
+}
+
+#[test]
+fn a_task_that_only_disagrees_with_us_about_a_field_is_not_named() {
+    let copy = Copy::solved("diagnosis_convention");
+    let provided = "struct Base { offset: u64 }\nconst BASE: Base = Base { offset: 1 };\n";
+    copy.write(SOLUTION, &(copy.read(SOLUTION) + provided));
+    copy.write(CODE, &(copy.read(CODE) + provided));
+    // The learner's `sum` takes off what their `add` is meant to put on.
+    copy.edit(
+        CODE,
+        "add(total, *number))",
+        "add(total, *number) - BASE.offset)",
+    );
+    copy.edit(CODE, "left + right", "left + right + 2 * BASE.offset");
+    let said = copy.lab("test toy 1");
+    assert!(!said.has("FAILED").out.contains("Look in"), "{said:?}");
+}
+
+#[test]
 fn random_runs_alone_prove_nothing_while_a_task_cant_be_replaced() {
     let copy = Copy::solved("diagnosis_luck");
     let start = "u64::from(matches!(numbers, [5, _, _]))";

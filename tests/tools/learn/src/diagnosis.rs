@@ -2,11 +2,13 @@
 //!
 //! Where we have our own version of a task, we find out by experiment. [`swaps`] builds a copy of
 //! the lab with both versions of each task, and [`search`] reruns the failed tests on different
-//! mixes of them. [`first_step`] then compares the failed run with one that uses our version.
+//! mixes of them. [`blame`] words the result, and [`first_step`] compares the failed run with one
+//! that uses our version.
 //!
 //! All of this happens after the results have been shown and saved, and never changes them. Naming
 //! a correct function would send the learner the wrong way, so when in doubt, we say nothing.
 
+mod blame;
 mod first_step;
 mod own_code;
 mod search;
@@ -14,6 +16,7 @@ pub mod stored;
 mod swaps;
 
 use crate::opening::Replayer;
+use blame::Blame;
 use lab_base::error::Error;
 use lab_base::notes;
 use lab_base::style::{Color, paint};
@@ -122,16 +125,21 @@ fn investigate(tested: &Tested<'_>, cancel: &AtomicBool) -> Result<Option<Diagno
     }
 
     let functions: Vec<&Function> = faulty.iter().map(|&index| &code.functions[index]).collect();
-    let mut stored = Stored::new(code_hash, &lab.name, &failed, &functions);
+    if functions.len() > 1 {
+        let ours = OwnCode::new(&workbook.reference(lab)?, &skeleton);
+        if code.share_a_convention(&functions, &ours, &skeleton) {
+            return Ok(None);
+        }
+    }
+    let Some(blame) = Blame::new(&code, functions) else {
+        return Ok(None);
+    };
+
+    let mut stored = Stored::new(code_hash, &lab.name, &failed, &blame.suspects());
     let explained = first_step::find(&replayer, tested, &program, &faulty, &mut stored)?;
     stored.save(workbook)?;
 
-    let text = describe(
-        &code,
-        &functions,
-        failed.len(),
-        program.fills_in(tested.stage),
-    );
+    let text = blame.describe(failed.len(), program.fills_in(tested.stage));
     Ok(Some(Diagnosis { text, explained }))
 }
 
@@ -176,50 +184,4 @@ fn experiment(
         max_faulty: if has_loop { 1 } else { MAX_FAULTY },
     };
     search.run(|mix: &Mix, tests: &[_]| program.failing(mix, tests, &settings))
-}
-
-/// Describes an experiment in which our versions of `functions` made `failures` tests pass.
-fn describe(code: &OwnCode, functions: &[&Function], failures: usize, has_todos: bool) -> String {
-    let names: Vec<String> = functions
-        .iter()
-        .map(|function| function.describe())
-        .collect();
-    let names = names.join(" and ");
-    let has_helper = |function: &&Function| !code.common_helpers(&[function]).is_empty();
-    let (place, ours) = match (functions, &code.common_helpers(functions)[..]) {
-        ([_], []) => (names, "our version of it"),
-        ([_], _) => (
-            format!("{names}, and in any helper of yours that it calls"),
-            "our version of it",
-        ),
-        // One mistake in the helper is much more likely than one in each task.
-        (_, [helper]) if functions.iter().all(|task| task.certainly_calls(helper)) => {
-            let tasks: Vec<&str> = functions
-                .iter()
-                .map(|function| &*function.tasks[0])
-                .collect();
-            let place = format!(
-                "{}, or else in tasks {}, which call it",
-                helper.describe(),
-                tasks.join(" and ")
-            );
-            (place, "our versions of those tasks")
-        }
-        _ if functions.iter().any(has_helper) => (
-            format!("{names}, and in any helper of yours that they call"),
-            "our versions of them",
-        ),
-        _ => (names, "our versions of them"),
-    };
-    let unfinished = if has_todos {
-        " and of your unfinished tasks"
-    } else {
-        ""
-    };
-    let tests = match failures {
-        1 => "the failed test passes".to_string(),
-        2 => "both failed tests pass".to_string(),
-        count => format!("all {count} failed tests pass"),
-    };
-    format!("Look in {place}. With {ours}{unfinished}, {tests}.")
 }

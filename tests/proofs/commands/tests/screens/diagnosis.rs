@@ -100,3 +100,24 @@ fn a_mistake_in_provided_code_blames_no_task() {
     let said = lab(&lock_with(&[provided, harmless]), "test lock 1");
     assert!(!said.ends_with(1).out.contains("Look in"), "{said:?}");
 }
+
+#[test]
+#[ignore = "compiles the real runner"]
+fn a_correct_boot_is_not_named_for_a_missing_sync_in_a_design_without_blocks() {
+    const TOKEN: &str = "labs/lock/src/token.rs";
+    let laptop = Laptop::with_settings(&[]);
+    let starter = laptop.read(TOKEN);
+    for stage in 1..=3 {
+        lab(&laptop, &format!("solution lock {stage} --write --yes")).ends_with(0);
+    }
+
+    let boot = "let last = load(&cx.disk(), TOKEN_FILE).unwrap_or(0);\n\
+                TokenSource { last, ..Default::default() }";
+    let issue = "self.last += 1;\nsave(&mut cx.disk(), TOKEN_FILE, &self.last);\nToken(self.last)";
+    let code = starter
+        .replace(r#"todo!("task 3.1")"#, boot)
+        .replace(r#"todo!("task 3.2")"#, issue);
+    laptop.save(TOKEN, &code);
+    let said = lab(&laptop, "test lock 3");
+    assert!(!said.has("FAILED").out.contains("`boot`"), "{said:?}");
+}

@@ -30,6 +30,8 @@ pub struct OwnFunction<'s> {
     pub range: Range<usize>,
     /// The tasks that the skeleton labels it with, such as `1.1`. A helper has none.
     pub tasks: Vec<&'s str>,
+    /// Whether it started out as code that we provide, which the learner didn't have to change.
+    pub was_provided: bool,
 }
 
 impl OwnFunction<'_> {
@@ -69,7 +71,12 @@ impl Skeleton {
             let source = &text[range.clone()];
             if is_starter || !original.is_some_and(|original| original.provides(source)) {
                 let tasks = original.map_or(Vec::new(), |original| original.tasks.clone());
-                own.push(OwnFunction { path, range, tasks });
+                own.push(OwnFunction {
+                    was_provided: original.is_some() && !is_starter && tasks.is_empty(),
+                    path,
+                    range,
+                    tasks,
+                });
             }
         }
         own

@@ -4,13 +4,14 @@
 
 use lab_base::portable::slashed;
 use lab_core::source::authorship::Skeleton;
+use lab_core::text::function_path;
 use lab_source::rust_text::{functions, words};
 use lab_source::skeleton::{self, Sources};
 use std::collections::BTreeSet;
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-/// One of the learner's functions.
+/// A function in the learner's lab.
 pub struct Function {
     /// Its file in the lab, such as `src/election.rs`.
     pub file: PathBuf,
@@ -24,15 +25,37 @@ pub struct Function {
     pub tasks: Vec<String>,
     /// Whether it has a `todo!`.
     pub is_unfinished: bool,
+    /// Whether we provided it, and the learner changed it.
+    was_changed: bool,
     /// The words in its code, after `fn` and its name.
     mentions: BTreeSet<String>,
-    /// Its calls, as `name` or `Type::name`. A call through `Self` has no type.
+    /// What it calls or passes on, as `name` or `Type::name`. A path through `Self` has no type.
     callees: BTreeSet<String>,
     /// The `name` of each `.name` in its code that isn't a call.
     fields: BTreeSet<String>,
 }
 
 impl Function {
+    /// Reads the function at `range` in `text`, as if it weren't labeled with a task.
+    fn new(file: &Path, text: &str, path: String, range: Range<usize>) -> Function {
+        let line_at = |offset| 1 + text[..offset].matches('\n').count();
+        let source = &text[range.clone()];
+        let words = words(source);
+        Function {
+            file: file.into(),
+            path,
+            lines: line_at(range.start)..line_at(range.end) + 1,
+            range,
+            // A task can be a function inside of a provided one.
+            tasks: skeleton::labels(source).map(String::from).collect(),
+            is_unfinished: words.windows(2).any(|pair| pair == ["todo", "!"]),
+            was_changed: false,
+            mentions: words.iter().skip(2).map(|word| word.to_string()).collect(),
+            callees: callees(&words),
+            fields: accessed_fields(&words),
+        }
+    }
+
     /// Returns its name without its type.
     pub fn name(&self) -> &str {
         self.path.rsplit("::").next().unwrap_or_default()
@@ -79,11 +102,11 @@ impl Function {
     }
 }
 
-/// A named field of a struct or of a variant. An enum's variant counts as a field too, because it
-/// also lets one function pass something to another.
+/// A named field of a struct or of a variant. An enum's variant and the constant with a file's name
+/// count as fields too, because they also let one function pass something to another.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Field {
-    /// The struct, variant or enum that has it.
+    /// The struct, variant or enum that has it. It's empty for a file.
     owner: String,
     name: String,
 }
@@ -92,6 +115,8 @@ struct Field {
 pub struct OwnCode {
     /// In the order of their files and lines.
     pub functions: Vec<Function>,
+    /// The provided functions that they left alone.
+    provided: Vec<Function>,
     /// The fields that they added to our types.
     added_fields: Vec<Field>,
 }
@@ -99,6 +124,7 @@ pub struct OwnCode {
 impl OwnCode {
     pub fn new(sources: &Sources, skeleton: &Skeleton) -> OwnCode {
         let mut functions = Vec::new();
+        let mut provided = Vec::new();
         let mut added_fields = Vec::new();
         for (file, text) in sources {
             let original = skeleton.sources.get(file).map_or("", String::as_str);
@@ -106,30 +132,65 @@ impl OwnCode {
                 added_fields.extend(added_to(original, text));
             }
 
-            let line_ends: Vec<usize> = text.match_indices('\n').map(|(end, _)| end).collect();
-            let line_at = |offset| 1 + line_ends.partition_point(|&end| end < offset);
-            for own in skeleton.own_functions(file, text) {
-                let source = &text[own.range.clone()];
-                // A task can be a function inside of a provided one.
-                let tasks = own.tasks.into_iter().chain(skeleton::labels(source));
-                let words = words(source);
-                functions.push(Function {
-                    file: file.clone(),
-                    path: own.path,
-                    lines: line_at(own.range.start)..line_at(own.range.end) + 1,
-                    range: own.range,
-                    tasks: tasks.map(String::from).collect(),
-                    is_unfinished: words.windows(2).any(|pair| pair == ["todo", "!"]),
-                    mentions: words.iter().skip(2).map(|word| word.to_string()).collect(),
-                    callees: callees(&words),
-                    fields: accessed_fields(&words),
-                });
+            let own_functions = skeleton.own_functions(file, text);
+            for (path, range) in function_path::all(text) {
+                let mut function = Function::new(file, text, path, range);
+                match own_functions.iter().find(|own| own.range == function.range) {
+                    Some(own) => {
+                        function.was_changed = own.was_provided && function.tasks.is_empty();
+                        let labels = own.tasks.iter().map(|task| task.to_string());
+                        function.tasks.splice(..0, labels);
+                        functions.push(function);
+                    }
+                    None => provided.push(function),
+                }
             }
         }
         OwnCode {
             functions,
+            provided,
             added_fields,
         }
+    }
+
+    /// Returns the provided functions that the learner changed, and that `task` can end up calling.
+    pub fn changed_callees<'c>(&'c self, task: &'c Function) -> Vec<&'c Function> {
+        let all = self.functions.iter().chain(&self.provided);
+        let mut reached = reachable(task, all, Function::certainly_calls);
+        reached.retain(|function| function.was_changed);
+        reached
+    }
+
+    /// Returns true if two of the `tasks` use a field or a file that no provided code uses, either
+    /// in the learner's versions or in `ours`. It's up to the tasks what that means, so a correct
+    /// one may not work with our version of the other.
+    pub fn share_a_convention(
+        &self,
+        tasks: &[&Function],
+        ours: &OwnCode,
+        skeleton: &Skeleton,
+    ) -> bool {
+        let versions: Vec<Vec<&Function>> = tasks
+            .iter()
+            .map(|task| {
+                let mut our_functions = ours.functions.iter();
+                let our_task =
+                    our_functions.find(|other| other.file == task.file && other.path == task.path);
+                let mut code = self.with_helpers(task);
+                code.extend(our_task.map_or_default(|task| ours.with_helpers(task)));
+                code
+            })
+            .collect();
+        let is_shared = |field: &Field| {
+            let uses_it = |code: &&Vec<&Function>| code.iter().any(|function| function.uses(field));
+            versions.iter().filter(uses_it).count() > 1
+        };
+
+        let texts = skeleton.sources.values();
+        texts
+            .flat_map(|text| declared_fields(text).into_iter().chain(file_names(text)))
+            .filter(is_shared)
+            .any(|field| !ours.provided.iter().any(|function| function.uses(&field)))
     }
 
     /// Returns the helpers that all of `tasks` call, directly or not.
@@ -165,18 +226,28 @@ impl OwnCode {
 
     /// Returns `function`, followed by the helpers that it calls, directly or not.
     fn with_helpers<'c>(&'c self, function: &'c Function) -> Vec<&'c Function> {
-        let mut found = vec![function];
-        let mut next = 0;
-        while let Some(&caller) = found.get(next) {
-            next += 1;
-            for helper in self.functions.iter().filter(|other| other.tasks.is_empty()) {
-                if caller.calls(helper) && !contains(&found, helper) {
-                    found.push(helper);
-                }
+        let helpers = self.functions.iter().filter(|other| other.tasks.is_empty());
+        reachable(function, helpers, Function::calls)
+    }
+}
+
+/// Returns `start`, followed by those of the `others` that it `calls`, directly or through them.
+fn reachable<'c>(
+    start: &'c Function,
+    others: impl Iterator<Item = &'c Function> + Clone,
+    calls: fn(&Function, &Function) -> bool,
+) -> Vec<&'c Function> {
+    let mut found = vec![start];
+    let mut next = 0;
+    while let Some(&caller) = found.get(next) {
+        next += 1;
+        for other in others.clone() {
+            if calls(caller, other) && !contains(&found, other) {
+                found.push(other);
             }
         }
-        found
     }
+    found
 }
 
 fn contains(functions: &[&Function], wanted: &Function) -> bool {
@@ -186,8 +257,8 @@ fn contains(functions: &[&Function], wanted: &Function) -> bool {
 fn callees(words: &[&str]) -> BTreeSet<String> {
     let is_type = |word: &str| word != "Self" && word.starts_with(char::is_uppercase);
     let calls = words.windows(5).filter_map(|window| match *window {
-        [owner, ":", ":", name, "("] if is_type(owner) => Some(format!("{owner}::{name}")),
-        [_, _, _, name, "("] => Some(name.to_string()),
+        [owner, ":", ":", name, _] if is_type(owner) => Some(format!("{owner}::{name}")),
+        ["Self", ":", ":", name, _] | [_, _, _, name, "("] => Some(name.to_string()),
         _ => None,
     });
     calls.collect()
@@ -241,6 +312,19 @@ fn declared_fields(text: &str) -> BTreeSet<Field> {
     fields
 }
 
+/// Returns the string constants in `text`, which is how a lab names the files on a node's disk.
+fn file_names(text: &str) -> Vec<Field> {
+    let words = words(text);
+    let constants = words.windows(5).filter_map(|window| match *window {
+        ["const", name, ":", "&", "str"] => Some(Field {
+            owner: String::new(),
+            name: name.into(),
+        }),
+        _ => None,
+    });
+    constants.collect()
+}
+
 fn declared_variants(words: &[&str]) -> BTreeSet<Field> {
     let mut variants = BTreeSet::new();
     for item in words.split(|word| *word == "enum").skip(1) {
@@ -277,10 +361,8 @@ mod tests {
         for body in bodies {
             text = text.replacen("todo!()", body, 1);
         }
-        let file = |text: &str| Sources::from([("src/log.rs".into(), text.into())]);
-        let mut skeleton = Skeleton::default();
-        skeleton.sources = file(SKELETON);
-        OwnCode::new(&file(&(text + helpers)), &skeleton)
+        let ([code], _) = versions(SKELETON, [text + helpers]);
+        code
     }
 
     fn which(code: &OwnCode, test: fn(&OwnCode, &Function) -> bool) -> [bool; 3] {
@@ -344,14 +426,63 @@ mod tests {
             .replacen("todo!()", "set(Timer::Retry(key))", 1)
             .replacen("todo!()", "if let Retry(_) = timer {}", 1)
             .replacen("todo!()", "set(Timer::Tick(Key::id()))", 1);
-        let file = |text: &str| Sources::from([("src/log.rs".into(), text.into())]);
-        let mut skeleton = Skeleton::default();
-        skeleton.sources = file(&skeleton_text);
-        let code = OwnCode::new(&file(&text), &skeleton);
+        let ([code], _) = versions(&skeleton_text, [text]);
         assert_eq!(
             which(&code, OwnCode::shares_added_field),
             [true, true, false]
         );
+    }
+
+    /// Parses each of `texts` as a learner's version of `original`.
+    fn versions<const N: usize>(original: &str, texts: [String; N]) -> ([OwnCode; N], Skeleton) {
+        let file = |text: &str| Sources::from([("src/log.rs".into(), text.into())]);
+        let mut skeleton = Skeleton::default();
+        skeleton.sources = file(original);
+        let codes = texts.map(|text| OwnCode::new(&file(&text), &skeleton));
+        (codes, skeleton)
+    }
+
+    #[test]
+    fn tasks_share_a_convention_if_no_provided_code_uses_their_field_or_file() {
+        let original = format!(
+            "{SKELETON}struct Disk {{ spare: u8 }}\nconst FILE: &str = \"log\";\n\
+             fn new() {{ Disk {{ spare: 0 }} }}\nfn view() {{ log.len }}"
+        );
+        let shares = |theirs: [&str; 2], ours: [&str; 2]| {
+            let texts = [theirs, ours].map(|[push, pop]| {
+                let text = original.replacen("todo!()", push, 1);
+                text.replacen("todo!()", pop, 1)
+            });
+            let ([theirs, ours], skeleton) = versions(&original, texts);
+            let tasks = [&theirs.functions[0], &theirs.functions[1]];
+            theirs.share_a_convention(&tasks, &ours, &skeleton)
+        };
+
+        let lengths = ["log.len += 1", "log.len -= 1"];
+        assert!(!shares(lengths, lengths));
+        assert!(!shares(["disk.spare = 1", ""], lengths));
+        assert!(shares(["disk.spare = 1", "disk.spare"], lengths));
+        assert!(shares(["save(FILE)", "load(FILE)"], lengths));
+        // The mistake may be that `push` doesn't set what `pop` reads.
+        assert!(shares(["", "disk.spare"], ["disk.spare = 1", ""]));
+    }
+
+    #[test]
+    fn a_changed_provided_function_is_found_behind_any_other_code() {
+        let original = format!(
+            "{SKELETON}impl Log {{ fn trim() {{ self.cut() }} fn cut() {{ 1 }} fn new() {{ 1 }} }}"
+        );
+        let text = original
+            .replacen("todo!()", "logs.for_each(Log::trim)", 1)
+            .replacen("todo!()", "Vec::new(); helper()", 1)
+            .replacen("todo!()", "push()", 1)
+            .replace("{ 1 }", "{ 2 }");
+        let ([code], _) = versions(&original, [text + "fn helper() {}"]);
+        let names = [0, 1, 2].map(|index| {
+            let changed = code.changed_callees(&code.functions[index]);
+            changed.into_iter().map(Function::name).collect::<Vec<_>>()
+        });
+        assert_eq!(names, [vec!["cut"], vec![], vec!["cut"]]);
     }
 
     #[test]
