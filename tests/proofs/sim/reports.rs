@@ -10,6 +10,7 @@ use sim::internal::trace::Trace;
 use sim::{Checker, FaultKind, Faults, Scenario, Step, Violation, grade};
 use std::path::PathBuf;
 use std::process::Command;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::{env, fs};
 
 /// Graded tests that the cases below run. Alone they are no tests of the kit.
@@ -146,6 +147,12 @@ mod inner {
     }
     #[test]
     #[ignore = "run by the cases below"]
+    fn cut_short() {
+        let scene = register::scenario(Mistake::None).with_faults(Faults::network());
+        grade("T-I1", |t| t.swarm(&scene, EndsProcess));
+    }
+    #[test]
+    #[ignore = "run by the cases below"]
     fn undecided() {
         let scene = register::scenario(Mistake::None);
         grade("T-I1", |t| t.swarm(&scene, Undecided));
@@ -173,6 +180,23 @@ impl Checker<register::Register> for LastLook {
     }
     fn at_end(&mut self, _: &Step<'_, register::Register>) -> Result<(), Violation> {
         Err(Violation::new("T-I2", "it is never good enough"))
+    }
+}
+
+/// Fails the first seed, which runs twice, and then ends the process as a time limit would.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct EndsProcess;
+
+impl Checker<register::Register> for EndsProcess {
+    fn after(&mut self, _: &Step<'_, register::Register>) -> Result<(), Violation> {
+        Ok(())
+    }
+    fn at_end(&mut self, step: &Step<'_, register::Register>) -> Result<(), Violation> {
+        static RUNS: AtomicU32 = AtomicU32::new(0);
+        if RUNS.fetch_add(1, Ordering::Relaxed) == 2 {
+            std::process::exit(1);
+        }
+        LastLook.at_end(step)
     }
 }
 
@@ -225,9 +249,11 @@ fn run(test: &str, settings: &[(&str, &str)]) -> (Value, String) {
         "{record}"
     );
     if record != Value::Null {
+        // The code under test could read an early record, so that mustn't give the nonce away.
+        let nonce = if test == "cut_short" { "" } else { "the nonce" };
         assert_eq!(
             (&record["nonce"], &record["test"]),
-            (&"the nonce".into(), &test.into())
+            (&nonce.into(), &test.into())
         );
     }
     fs::remove_file(&path).expect("the report's file");
@@ -311,6 +337,15 @@ fn a_failure_is_placed_in_the_test_and_offers_a_replay_if_there_is_one() {
         assert!(place.contains("proofs/sim/reports.rs:"), "{record}");
         assert_eq!(record["replay"] != Value::Null, replay, "{record}");
     }
+}
+
+#[test]
+fn a_failure_is_reported_even_if_the_process_ends_before_it_is_shrunk() {
+    let record = report("cut_short", &[]);
+    assert_eq!(record["outcome"], "failed");
+    assert_eq!(record["invariant"], "T-I2");
+    assert!(record["replay"].is_string(), "{record}");
+    assert!(record["kept"][0].is_string(), "{record}");
 }
 
 #[test]

@@ -6,6 +6,7 @@ use sim::internal::trace::Kind;
 use sim::internal::{RunSpec, Shrunk, run, shrink};
 use sim::{Checker, Event, FaultKey, FaultKind, Faults, Scenario, Step, Strike, Violation};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Broken when so many of these have happened, whatever else has.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
@@ -78,6 +79,40 @@ fn shrinking_reaches_the_known_minimum() {
         assert!(shrunk.replays <= 300, "{} replays", shrunk.replays);
     }
     assert!(seen >= 10, "only {seen} seeds failed");
+}
+
+static STEPS: AtomicU64 = AtomicU64::new(0);
+
+/// Fails a run that had too many crashes to ever count as short, and counts the steps of all runs.
+#[derive(Clone, PartialEq, Eq, Hash, Default)]
+struct ManyCrashes(u32);
+
+impl Checker<Frail> for ManyCrashes {
+    fn after(&mut self, step: &Step<'_, Frail>) -> Result<(), Violation> {
+        STEPS.fetch_add(1, Ordering::Relaxed);
+        self.0 += u32::from(matches!(step.event, Event::Crash));
+        Ok(())
+    }
+
+    fn at_end(&mut self, _: &Step<'_, Frail>) -> Result<(), Violation> {
+        if self.0 > 6 {
+            return Err(Violation::new("Crashes", "too many"));
+        }
+        Ok(())
+    }
+}
+
+#[test]
+fn all_the_failures_of_a_swarm_share_one_budget() {
+    let scene = scenario(false).with_faults(Faults {
+        crash: 0.2,
+        ..Faults::network()
+    });
+    let swarm = || sim::grade("Crashes", |t| t.swarm(&scene, ManyCrashes::default()));
+    assert!(std::panic::catch_unwind(std::panic::AssertUnwindSafe(swarm)).is_err());
+
+    let steps = STEPS.load(Ordering::Relaxed);
+    assert!((900_000..1_200_000).contains(&steps), "{steps} steps");
 }
 
 #[test]

@@ -127,23 +127,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
         panics::silence();
     }
 
-    let mut test = Test {
-        invariant,
-        settings: Settings::read(),
-        checks: 0,
-        counted: None,
-        failed: None,
-        traced: false,
-        tally: Tally::default(),
-        review: Review::default(),
-        lab: None,
-        names: Vec::new(),
-        judged_runs: 0,
-        costs: Vec::new(),
-        events: None,
-        replayed_faults: None,
-        samples: Vec::new(),
-    };
+    let mut test = Test::new(invariant, Settings::read());
     let is_required = kept::apply_pending_run(&mut test.settings) || is_required;
 
     // `cargo lab` enforces its own time limits.
@@ -191,6 +175,26 @@ fn report(record: Record, channel: Option<Channel>, is_required: bool) {
 }
 
 impl Test {
+    fn new(invariant: &'static str, settings: Settings) -> Test {
+        Test {
+            invariant,
+            settings,
+            checks: 0,
+            counted: None,
+            failed: None,
+            traced: false,
+            tally: Tally::default(),
+            review: Review::default(),
+            lab: None,
+            names: Vec::new(),
+            judged_runs: 0,
+            costs: Vec::new(),
+            events: None,
+            replayed_faults: None,
+            samples: Vec::new(),
+        }
+    }
+
     /// Fails the test with `message` unless `holds` is true.
     #[track_caller]
     pub fn check(&mut self, holds: bool, message: impl Display) {
@@ -397,7 +401,17 @@ impl Test {
         let scenario = &scenarios[0];
         let recorded = regress::of_test(scenario.lab, &self.settings.test);
         self.lab.get_or_insert(scenario.lab);
-        let swarm = swarm(scenarios, effort, checker, &self.settings, &recorded);
+        let location = caller_location();
+        let names = |seed: u64| scenarios[(seed % scenarios.len() as u64) as usize].names();
+        let on_failure = |found: &Shrunk| self.report_early(found, names(found.seed), &location);
+        let swarm = swarm(
+            scenarios,
+            effort,
+            checker,
+            &self.settings,
+            &recorded,
+            &on_failure,
+        );
         let vacuous = swarm.vacuous_reason(scenario);
         for scenario in scenarios {
             self.review.add(scenario, checker, swarm.asked > 0);
@@ -429,7 +443,7 @@ impl Test {
         }
 
         if let Some(shrunk) = found {
-            self.names = scenarios[(shrunk.seed % scenarios.len() as u64) as usize].names();
+            self.names = names(shrunk.seed);
             self.fail_with_shrunk(scenario.lab, shrunk, trace.as_ref());
         }
         if let (Some(reason), None) = (vacuous, self.settings.seed) {
@@ -438,15 +452,26 @@ impl Test {
         costs
     }
 
+    /// Tells `cargo lab` about a failed random run while the test goes on to look for a smaller
+    /// one. If that runs out of time, this is the test's result.
+    fn report_early(&self, found: &Shrunk, names: Vec<(Addr, String)>, location: &str) {
+        let ended = Test {
+            failed: Some(Failed::from_shrunk(found, location)),
+            traced: true,
+            lab: self.lab,
+            names,
+            ..Test::new(self.invariant, self.settings.clone())
+        };
+        let record = ended.into_record(None, None, location.into());
+        Channel::send_early(report::shorten(record));
+    }
+
     /// Ends the test with a failed random run. A broken invariant is also recorded as a regression,
     /// unless this is a replay.
     #[track_caller]
     fn fail_with_shrunk(&mut self, lab: &str, shrunk: Shrunk, trace: Option<&Trace>) -> ! {
-        let mut failed = Failed::from_shrunk(&shrunk);
+        let failed = Failed::from_shrunk(&shrunk, &caller_location());
         self.events = trace.map(|trace| trace.events.len());
-        if failed.location.is_none() {
-            failed.location = Some(caller_location());
-        }
 
         if failed.verdict == Verdict::Failed && self.settings.seed.is_none() {
             let entry = Regression {
@@ -457,11 +482,6 @@ impl Test {
                 ..Regression::default()
             };
             regress::remember(lab, entry);
-        }
-
-        // A judge's multiline message already has the times of its operations.
-        if failed.verdict != Verdict::Todo && !failed.message.contains('\n') {
-            failed.message += &format!(" (at {})", shrunk.failure.at);
         }
         self.end_as(failed)
     }

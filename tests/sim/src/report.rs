@@ -96,6 +96,19 @@ impl Channel {
         Some(Channel { path, nonce })
     }
 
+    /// Sends a failure that a later record may replace, unless this is plain `cargo test`. It has
+    /// no nonce, because the code under test is still running and could read the file.
+    pub(crate) fn send_early(record: Record) {
+        if let Some(path) = env::var_os("LAB_REPORT") {
+            let nonce = String::new();
+            Channel {
+                path: path.into(),
+                nonce,
+            }
+            .send(record);
+        }
+    }
+
     pub(crate) fn send(self, mut record: Record) {
         record.nonce = self.nonce;
         let Ok(line) = serde_json::to_string(&record) else {

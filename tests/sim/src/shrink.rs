@@ -33,6 +33,18 @@ pub struct Shrunk {
 }
 
 impl Shrunk {
+    /// Describes `outcome`, a run of `seed`, with all its faults. Returns `None` if it didn't fail.
+    pub(crate) fn unshrunk<N: Node>(seed: u64, outcome: &Outcome<N>) -> Option<Shrunk> {
+        Some(Shrunk {
+            seed,
+            failure: outcome.failure.clone()?,
+            kept: outcome.faults.clone(),
+            of: outcome.faults.len(),
+            replays: 0,
+            handlers: 0,
+        })
+    }
+
     /// Counts the remaining faults. Skipped operations and a search's phases don't count, and all
     /// the links that one phase cuts count as one.
     pub fn faults(&self) -> usize {
@@ -47,8 +59,9 @@ impl Shrunk {
 
 /// Limits the time spent on shrinking, because a learner is waiting for the result.
 const MAX_REPLAYS: usize = 600;
-/// Limits the total number of handler calls for a judge's failure, whose runs can be long.
-const MAX_HANDLERS: u64 = 1_000_000;
+/// Limits the total number of handler calls, because runs can be long. A Raft needs about 6 s of
+/// CPU time for this many, and its tests get 20.
+pub(crate) const MAX_HANDLERS: u64 = 1_000_000;
 /// How many ranges of each client's operations we try to leave out.
 const MAX_RANGES: usize = 16;
 /// How much we try to extend the last phase of a schedule. That phase often ends with the wrong
@@ -124,6 +137,18 @@ pub fn shrink<N: Node, C: Checker<N>>(
     seed: u64,
     outcome: &Outcome<N>,
 ) -> Option<Shrunk> {
+    shrink_within(MAX_HANDLERS, scenario, checker, seed, outcome)
+}
+
+/// Like [`shrink`], but doesn't start another replay after `max_handlers` handler calls. A search's
+/// schedule gets a budget of its own.
+pub(crate) fn shrink_within<N: Node, C: Checker<N>>(
+    max_handlers: u64,
+    scenario: &Arc<Scenario<N>>,
+    checker: &C,
+    seed: u64,
+    outcome: &Outcome<N>,
+) -> Option<Shrunk> {
     let run = |spec: &RunSpec| {
         let mut outcome = run_shared(scenario, checker.clone(), spec);
         Replay {
@@ -136,6 +161,7 @@ pub fn shrink<N: Node, C: Checker<N>>(
         &run,
         clients,
         scenario.internal.focused,
+        max_handlers,
         seed,
         Replay::from_outcome(outcome),
     )
@@ -145,6 +171,7 @@ fn shrink_with(
     run: &dyn Fn(&RunSpec) -> Replay,
     clients: u32,
     is_focused: bool,
+    max_handlers: u64,
     seed: u64,
     first: Replay,
 ) -> Option<Shrunk> {
@@ -160,7 +187,7 @@ fn shrink_with(
         replays: 0,
         handlers: 0,
         max_replays: MAX_REPLAYS,
-        max_handlers: if is_focused { MAX_HANDLERS } else { u64::MAX },
+        max_handlers,
     };
 
     let original_keys = shrinker.best.len();

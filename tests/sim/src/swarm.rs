@@ -13,7 +13,7 @@ use crate::regress::{Regression, kept_faults};
 use crate::report::Settings;
 use crate::runs::{Outcome, RunSpec, run_shared};
 use crate::scenario::Scenario;
-use crate::shrink::{Shrunk, shrink};
+use crate::shrink::{MAX_HANDLERS, Shrunk, shrink_within};
 use crate::trace::Trace;
 use crate::world::search;
 use node::Node;
@@ -28,8 +28,9 @@ const MAX_SHRUNK_SEEDS: usize = 3;
 
 /// If a shrunk failure has more faults than this, we keep looking for a shorter one.
 const MAX_SHORT_FAULTS: usize = 5;
-/// How many handler calls we spend on that, including shrinking.
-const MAX_EXTRA_HANDLERS: u64 = 2_000_000;
+/// How many handler calls a judge spends on that, including shrinking. Any other test has much less
+/// time, and stops at [`MAX_HANDLERS`] for all its failures together.
+const MAX_JUDGE_HANDLERS: u64 = 2_000_000;
 
 /// What a swarm found.
 #[derive(Clone, Debug, Default)]
@@ -90,14 +91,18 @@ pub(crate) enum Effort {
 }
 
 /// Runs a swarm, in which each seed selects one of the scenarios.
+///
+/// The search for the smallest failure can take long. `on_failure` gets the first failure before
+/// that starts, and then each one that's the smallest so far.
 pub(crate) fn swarm<N: Node, C: Checker<N>>(
     scenarios: &[Scenario<N>],
     effort: Effort,
     checker: &C,
     settings: &Settings,
     recorded: &[Regression],
+    on_failure: &dyn Fn(&Shrunk),
 ) -> Swarm {
-    let mut runner = SwarmRunner::new(scenarios, checker, settings);
+    let mut runner = SwarmRunner::new(scenarios, checker, settings, on_failure);
     // A test can have several swarms, and the keys to replay may be from another one.
     let belongs_here = |kept: &Option<Vec<FaultKey>>| {
         let plans_them =
@@ -118,7 +123,10 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
         .filter(|regression| belongs_here(&kept_faults(regression)))
     {
         let outcome = runner.run(regression.seed, kept_faults(regression));
-        if outcome.failure.is_some() && !settings.count {
+        if let Some(found) = Shrunk::unshrunk(regression.seed, &outcome)
+            && !settings.count
+        {
+            on_failure(&found);
             runner.keep_smallest(vec![(regression.seed, outcome)]);
             runner.trace_failure();
             return runner.swarm;
@@ -160,19 +168,29 @@ struct SwarmRunner<'c, N: Node, C> {
     scenarios: Vec<Arc<Scenario<N>>>,
     checker: &'c C,
     settings: &'c Settings,
+    on_failure: &'c dyn Fn(&Shrunk),
     swarm: Swarm,
     /// The seed and hash of each of the first runs, for the audit.
     first_runs: Vec<(u64, u64)>,
+    /// The number of handler calls spent on shrinking and on looking for a shorter failure.
+    spent: u64,
 }
 
 impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
-    fn new(scenarios: &[Scenario<N>], checker: &'c C, settings: &'c Settings) -> Self {
+    fn new(
+        scenarios: &[Scenario<N>],
+        checker: &'c C,
+        settings: &'c Settings,
+        on_failure: &'c dyn Fn(&Shrunk),
+    ) -> Self {
         Self {
             scenarios: scenarios.iter().cloned().map(Arc::new).collect(),
             checker,
             settings,
+            on_failure,
             swarm: Swarm::default(),
             first_runs: Vec::new(),
+            spent: 0,
         }
     }
 
@@ -203,16 +221,17 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
                 // The code isn't deterministic, so any other result would be meaningless.
                 return;
             }
-            let Some(failure) = &outcome.failure else {
+            let Some(found) = Shrunk::unshrunk(seed, &outcome) else {
                 continue;
             };
 
             if settings.count {
-                self.swarm.hits += u64::from(!failure.violation.unknown);
+                self.swarm.hits += u64::from(!found.failure.violation.unknown);
                 continue;
             }
             self.swarm.hits += 1;
             if failing.is_empty() {
+                (self.on_failure)(&found);
                 until = max_seeds.min(i + EXTRA_SEEDS);
             }
             failing.push((seed, outcome));
@@ -221,23 +240,32 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             }
         }
 
-        let spent = self.keep_smallest(failing);
-        self.look_for_shorter_failure(i..max_seeds, spent);
+        self.keep_smallest(failing);
+        self.look_for_shorter_failure(i..max_seeds);
         self.trace_failure();
     }
 
-    /// Tries the seeds with these indices while the smallest failure has too many faults. `spent`
-    /// is the number of handler calls that shrinking has already taken.
-    fn look_for_shorter_failure(&mut self, indices: Range<u64>, mut spent: u64) {
+    /// Tries the seeds with these indices while the smallest failure has too many faults.
+    fn look_for_shorter_failure(&mut self, indices: Range<u64>) {
+        let budget = if self.is_judged() {
+            MAX_JUDGE_HANDLERS
+        } else {
+            MAX_HANDLERS
+        };
         let is_short = |found: &Shrunk| found.faults() <= MAX_SHORT_FAULTS;
         for i in indices {
-            if spent >= MAX_EXTRA_HANDLERS || self.swarm.found.as_ref().is_none_or(is_short) {
+            if self.spent >= budget || self.swarm.found.as_ref().is_none_or(is_short) {
                 return;
             }
             let seed = self.settings.nth_seed(i, self.scenarios.len() as u64);
             let outcome = self.run(seed, None);
-            spent += outcome.handlers + self.keep_smallest(vec![(seed, outcome)]);
+            self.spent += outcome.handlers;
+            self.keep_smallest(vec![(seed, outcome)]);
         }
+    }
+
+    fn is_judged(&self) -> bool {
+        self.scenarios[0].internal.focused
     }
 
     fn scenario(&self, seed: u64) -> Arc<Scenario<N>> {
@@ -306,24 +334,29 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
         first
     }
 
-    /// Shrinks the runs that failed, and keeps the smallest failure so far. Returns the number of
-    /// handler calls that took.
-    fn keep_smallest(&mut self, failing: Vec<(u64, Outcome<N>)>) -> u64 {
-        let mut spent = 0;
+    /// Shrinks the runs that failed, and keeps the smallest failure so far.
+    fn keep_smallest(&mut self, failing: Vec<(u64, Outcome<N>)>) {
+        let is_judged = self.is_judged();
         for (seed, outcome) in failing {
-            let Some(shrunk) = shrink(&self.scenario(seed), self.checker, seed, &outcome) else {
+            let budget = if is_judged {
+                MAX_HANDLERS
+            } else {
+                MAX_HANDLERS.saturating_sub(self.spent)
+            };
+            let scenario = self.scenario(seed);
+            let Some(shrunk) = shrink_within(budget, &scenario, self.checker, seed, &outcome)
+            else {
                 continue;
             };
             self.swarm.hits = self.swarm.hits.max(1);
-            spent += shrunk.handlers;
+            self.spent += shrunk.handlers;
 
-            let is_judged = self.scenarios[0].internal.focused;
             let best = self.swarm.found.as_ref();
             if best.is_none_or(|best| rank(&shrunk, is_judged) < rank(best, is_judged)) {
+                (self.on_failure)(&shrunk);
                 self.swarm.found = Some(shrunk);
             }
         }
-        spent
     }
 
     /// Replays the smallest failure, if there is one, to record its trace and write its report.
@@ -373,18 +406,15 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             return self.report_difference(&spec, &outcome);
         }
 
+        let found = Shrunk::unshrunk(seed, &outcome);
         self.swarm.trace = outcome.trace;
-        if let Some(failure) = outcome.failure {
+        if let Some(mut found) = found {
             self.swarm.hits = 1;
-            let mut found = Shrunk {
-                seed,
-                // A replay doesn't know how many faults there were before shrinking.
-                of: spec.kept.as_ref().map_or(outcome.faults.len(), |_| 0),
-                kept: outcome.faults,
-                failure,
-                replays: 1,
-                handlers: 0,
-            };
+            found.replays = 1;
+            // A replay doesn't know how many faults there were before shrinking.
+            if spec.kept.is_some() {
+                found.of = 0;
+            }
             if let Some(violation) = keeping_backtrace(|| self.dependent_clones(seed)) {
                 return self.report_instead(found, violation);
             }

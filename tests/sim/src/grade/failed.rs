@@ -58,14 +58,22 @@ impl Failed {
         failed
     }
 
-    /// Describes a failed random run, including the seed and the faults that replay it.
-    pub(super) fn from_shrunk(shrunk: &Shrunk) -> Self {
-        Failed {
+    /// Describes a failed random run, including the seed and the faults that replay it. Unless the
+    /// run panicked, it's reported at `test_location`.
+    pub(super) fn from_shrunk(shrunk: &Shrunk, test_location: &str) -> Self {
+        let mut failed = Failed {
             seed: Some(shrunk.seed),
             kept: shrunk.kept.clone(),
             original_faults: shrunk.of,
             ..Failed::from_failure(&shrunk.failure)
+        };
+        failed.location.get_or_insert_with(|| test_location.into());
+
+        // A judge's multiline message already has the times of its operations.
+        if failed.verdict != Verdict::Todo && !failed.message.contains('\n') {
+            failed.message += &format!(" (at {})", shrunk.failure.at);
         }
+        failed
     }
 
     /// Classifies a panic as an unfinished task (a `todo!`), a bug in the simulator, or a real

@@ -4,6 +4,9 @@
 //! runner writes a nonce to a file. The test removes the nonce when it starts, and later writes a
 //! line of JSON (a [`Record`]) that includes it. [`judge`] combines that record with the way the
 //! process ended.
+//!
+//! Before a test shrinks a failed run, it writes an *early* record, so that the failure is still
+//! reported if the shrinking hits a limit. That record has no nonce, so it can only be a failure.
 
 use crate::exec::capture::ProcessOutput;
 use crate::exec::process::{self, End, PANIC_EXIT_CODE, SIGKILL};
@@ -26,7 +29,13 @@ pub fn read(file: &Path, nonce: &str, test: &str) -> Option<Record> {
     let mut record: Record = serde_json::from_str(text.lines().next()?).ok()?;
     record.invariant = sanitize_message(&record.invariant);
     record.location = record.location.as_deref().map(sanitize_message);
-    (record.nonce == nonce && record.test == test).then_some(record)
+    let is_trusted = record.nonce == nonce || is_early_failure(&record);
+    (is_trusted && record.test == test).then_some(record)
+}
+
+fn is_early_failure(record: &Record) -> bool {
+    use protocol::Verdict::{Failed, Panicked, Todo};
+    record.nonce.is_empty() && matches!(record.outcome, Failed | Panicked | Todo)
 }
 
 /// Messages are limited so that a report on a hundred tests stays small.
@@ -52,6 +61,8 @@ pub fn sanitize_message(message: &str) -> String {
 /// passing record with at least one check.
 pub fn judge(process: &ProcessOutput, record: Option<&Record>) -> (Verdict, String) {
     match (process.end, record) {
+        (End::Cancelled, _) => (Verdict::Unknown, "stopped before it finished".into()),
+        (_, Some(record)) if is_early_failure(record) => judge_record(record, PANIC_EXIT_CODE),
         (End::WallLimit, _) => (Verdict::Timeout, timeout_message(process.seconds)),
         (End::CpuLimit, _) => (
             Verdict::Timeout,
@@ -64,7 +75,6 @@ pub fn judge(process: &ProcessOutput, record: Option<&Record>) -> (Verdict, Stri
                 .into(),
         ),
         (End::MemoryLimit, _) => (Verdict::Resource, "used too much memory".into()),
-        (End::Cancelled, _) => (Verdict::Unknown, "stopped before it finished".into()),
         (End::Signalled(SIGKILL), _) => (Verdict::Crashed, machine::KILLED.into()),
         (End::Signalled(signal), _) => judge_signal(signal, &process.output),
         (End::Exited(code), Some(record)) => judge_record(record, code),
@@ -230,6 +240,28 @@ mod tests {
             );
             assert_eq!(verdict(end, Some(&record("unknown", 1))), Verdict::Unknown);
         }
+    }
+
+    #[test]
+    fn a_failure_that_was_reported_early_outlasts_any_limit() {
+        let dir = crate::exec::temporary::PrivateDir::new().unwrap();
+        let file = dir.join("report");
+        let read_early = |outcome| {
+            fs::write(&file, line(outcome, 1).replace("\"n\"", "\"\"")).unwrap();
+            read(&file, "n", "t")
+        };
+
+        let early = read_early("failed");
+        for end in [
+            End::CpuLimit,
+            End::WallLimit,
+            End::OutputLimit,
+            End::MemoryLimit,
+        ] {
+            assert_eq!(verdict(end, early.as_ref()), Verdict::Failed);
+        }
+        assert_eq!(verdict(End::Cancelled, early.as_ref()), Verdict::Unknown);
+        assert!(read_early("passed").is_none());
     }
 
     #[test]
