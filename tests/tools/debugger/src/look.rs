@@ -97,13 +97,11 @@ const RULES: &[Rule] = &[
     violation::shortcut,
     transfer::kept_state,
     stale::stale_message,
-    value::rollback,
     lost::lost_message,
     value::last_decision,
     wait::unanswered_operation,
     wait::missing_value,
     violation::responses,
-    value::first_update,
     value::last_change,
 ];
 

@@ -8,6 +8,7 @@
 
 mod authors;
 mod build;
+mod checked;
 mod marks;
 mod relations;
 mod violation;
@@ -40,6 +41,8 @@ pub struct Run {
     envelopes: HashSet<String>,
     /// The cache for [`Run::is_ever_saved`].
     saved_fields: OnceLock<BTreeSet<String>>,
+    /// The cache for [`Run::is_checked_field`].
+    checked_stems: OnceLock<BTreeSet<String>>,
 }
 
 /// One handler call with its effects, one machine fault, or one change to the network's links.

@@ -3,6 +3,9 @@
 //! For example, a client asks S1 to `Add`, S1's `Append` messages are lost, and its next timer only
 //! sends a `Ping`, so the client waits forever. This rule reports the step that sent the `Append`,
 //! and the timer that could have sent it again.
+//!
+//! Correct code loses messages all the time, so we need a reason to single one out. Either it's the
+//! only message that the run lost, or the run is stuck and has been shrunk to the faults it needs.
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding, Rank};
@@ -22,7 +25,13 @@ pub(super) fn lost_message(case: &Case<'_>) -> Vec<Finding> {
         return Vec::new();
     };
 
-    if case.is_stuck && loss.is_final {
+    let is_only_loss = losses
+        .iter()
+        .all(|other| other.send.label() == loss.send.label());
+    let is_shrunk_stall = case.is_stuck && !case.run.is_scripted();
+    if !is_only_loss && !is_shrunk_stall {
+        vec![Context.at(loss.step)]
+    } else if case.is_stuck && loss.is_final {
         explain_stall(case, loss, Lead)
     } else if case.is_stuck && loss.never_arrives && loss.is_injected {
         explain_stall(case, loss, Support)

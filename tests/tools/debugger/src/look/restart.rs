@@ -259,7 +259,7 @@ fn next_setter(case: &Case<'_>, restart: usize, change: &Change) -> Option<usize
 }
 
 /// Returns the evidence that a restart's change matters, strongest first.
-fn importance(case: &Case<'_>, restart: usize, change: &Change) -> [bool; 8] {
+fn importance(case: &Case<'_>, restart: usize, change: &Change) -> [bool; 9] {
     let run = case.run;
     let was_announced = case
         .setter(restart, change)
@@ -268,6 +268,7 @@ fn importance(case: &Case<'_>, restart: usize, change: &Change) -> [bool; 8] {
         // Every design forgets its waiting clients and its timestamps.
         !change.is_bookkeeping(),
         case.has_id(change),
+        run.is_checked_field(change),
         change.goes_back() && run.is_ever_saved(change),
         case.is_on_failing_node(restart),
         case.focus.subject.is_changed_by(change),

@@ -11,6 +11,7 @@
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding, Rank};
 use crate::change::ChangeExt;
+use crate::format::Change;
 use crate::run::Run;
 use std::cmp::Reverse;
 
@@ -46,6 +47,8 @@ struct Suspect {
     has_effect: bool,
     /// The receiver already had a newer term, version or similar. See [`find_outdated`].
     is_outdated: bool,
+    /// The message took back what a newer one had done. See [`rollback`].
+    is_rollback: bool,
     /// The message was delayed or is a duplicate.
     is_late: bool,
     /// One of the trace's faults made the message late. This is strong evidence, because shrinking
@@ -76,6 +79,7 @@ impl Suspect {
             step,
             has_effect,
             is_outdated,
+            is_rollback: rollback(run, step).is_some(),
             is_late,
             is_injected,
             mentions_id: case.mentions_id(step),
@@ -88,7 +92,7 @@ impl Suspect {
     fn priority(&self) -> [bool; 6] {
         [
             self.has_effect,
-            self.is_outdated,
+            self.is_outdated || self.is_rollback,
             self.is_injected,
             self.mentions_id,
             self.mentions_subject,
@@ -115,7 +119,10 @@ impl Suspect {
         }
 
         let is_wrong_result = !case.is_waiting && !run.is_about_load();
-        if self.is_outdated || (fault_count == 0 && self.mentions_id && is_wrong_result) {
+        if self.is_outdated
+            || self.is_rollback
+            || (fault_count == 0 && self.mentions_id && is_wrong_result)
+        {
             Lead
         } else if self.is_late && self.mentions_subject {
             Support
@@ -123,6 +130,16 @@ impl Suspect {
             Context
         }
     }
+}
+
+/// If `step` received a message that a newer one overtook, finds a number that it lowered or a list
+/// that it cut off.
+fn rollback(run: &Run, step: usize) -> Option<&Change> {
+    run.overtaker(step)?;
+    run.changes(step).iter().find(|change| {
+        let cuts_list = change.now.is_none() && change.path.ends_with("..]");
+        (change.decrease().is_some() || cuts_list) && !change.is_about_calls()
+    })
 }
 
 /// Returns true if one of the trace's faults names the message that `step` received.
@@ -137,7 +154,10 @@ fn is_target_of_fault(run: &Run, step: usize) -> bool {
 /// Returns a finding for `step`, followed by the steps that a reader needs to understand it.
 fn explain(case: &Case<'_>, step: usize, rank: Rank) -> Vec<Finding> {
     let run = case.run;
-    let mut findings = vec![rank.at(step)];
+    let mut findings = vec![Finding {
+        path: rollback(run, step).map(|change| change.path.clone()),
+        ..rank.at(step)
+    }];
 
     let lower_rank = if rank == Lead { Support } else { Context };
     findings.extend(overwritten_step(case, step, lower_rank));

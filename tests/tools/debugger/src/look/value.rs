@@ -1,6 +1,5 @@
-//! Four rules that work backward from a wrong response. [`last_change`] and [`rollback`] ask where
-//! the value came from. [`last_decision`] and [`first_update`] ask why the node thought that it was
-//! allowed to respond.
+//! Two rules that work backward from a wrong response. [`last_change`] asks where the value came
+//! from, and [`last_decision`] asks why the node thought that it was allowed to respond.
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
@@ -9,14 +8,7 @@ use crate::change::is_empty_value;
 use crate::format::{Change, Event, Kind};
 use crate::run::Run;
 use crate::subject::values_in;
-use crate::words::is_address;
-use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::iter::once;
-
-/// If a field advances more than this many times for each time it goes back, we assume that it's
-/// only meant to advance.
-const ADVANCES_PER_ROLLBACK: usize = 3;
 
 /// A change, and the step that made it.
 type StepChange<'r> = (usize, &'r Change);
@@ -115,6 +107,7 @@ fn last_relevant_change<'r>(case: &Case<'r>, returned: &[String]) -> Option<Step
         .and_then(|(_, source)| find_last(&|change| change.touches(&source.path)))
         .or_else(|| find_last(&|change| case.has_id(change)))
         .or_else(|| find_last(&|change| case.focus.subject.is_changed_by(change)))
+        .or_else(|| find_last(&|change| run.is_checked_field(change)))
         .or_else(|| find_last(&|change| run.is_suspect_field(change) && !change.goes_back()))
         .or_else(|| find_last(&|_| true))
 }
@@ -199,112 +192,6 @@ fn find_decision<'r>(case: &Case<'r>) -> Option<StepChange<'r>> {
         change.switches_role()
             || (change.switches_variant() && case.focus.subject.is_changed_by(change))
     })
-}
-
-/// Reports the first message that changed the responding node after another node's response, and
-/// the reply to that message.
-///
-/// For example, S1 acknowledges a write. S2 then receives `View(2)`, replies `Ready(2)`, and
-/// answers a read without the write. This reports the steps with `View(2)` and `Ready(2)`.
-pub(super) fn first_update(case: &Case<'_>) -> Vec<Finding> {
-    let run = case.run;
-    let source = response_source(case);
-    let is_on_other_node = |step: &&usize| run.node(**step) != run.node(source);
-    let Some(&other_response) = case.responses.iter().rfind(is_on_other_node) else {
-        return Vec::new();
-    };
-    let between = case
-        .before(source)
-        .take_while(|&step| step > other_response);
-    let Some(update) = between
-        .filter(|&step| learns_from_message(case, step))
-        .last()
-    else {
-        return Vec::new();
-    };
-
-    // An update from a node that has no clients, such as a new view, may be why this node
-    // responded.
-    let sender = run.input(update).sender;
-    let sender_has_clients = run
-        .calls
-        .values()
-        .any(|call| run.node(call.asked_in) == Some(sender));
-    let rank = if sender_has_clients || run.is_about_time() {
-        Support
-    } else {
-        Lead
-    };
-
-    let reply = once(update)
-        .chain(case.after(update))
-        .find(|&step| run.sends(step).any(|send| send.to == Some(sender)))
-        .map(|step| rank.at(step).mark_decision());
-    reply.into_iter().chain([Support.at(update)]).collect()
-}
-
-/// Reports a running node that lowers a number that normally rises, or shrinks a collection that
-/// normally grows.
-///
-/// For example, if `commit` counts up from 0 to 4 and then drops to 2, this reports the drop.
-pub(super) fn rollback(case: &Case<'_>) -> Vec<Finding> {
-    let run = case.run;
-    if run.is_about_load() || run.is_about_wrong_claim() {
-        return Vec::new();
-    }
-
-    let is_relevant = |change| case.focus.subject.is_changed_by(change);
-    let is_overtaken = |step| run.overtaker(step).is_some();
-    let best = unusual_rollbacks(case)
-        .into_iter()
-        // What a node assumes about a peer is allowed to go back, unless an old message caused it.
-        .filter(|&(step, change)| is_overtaken(step) || !change.keys().any(is_address))
-        .max_by_key(|&(step, change)| (is_relevant(change), change.lowers_pair(), Reverse(step)));
-    let Some((step, change)) = best else {
-        return Vec::new();
-    };
-
-    let is_suspect = is_relevant(change) || is_overtaken(step);
-    let rank = if is_suspect { Lead } else { Support };
-    let mut findings = vec![rank.at(step).about(change)];
-    if change.lowers_pair()
-        && let Some(setter) = case.setter(step, change)
-    {
-        findings.push(rank.at(setter).about(change).mark_decision());
-    }
-    findings
-}
-
-/// Returns the changes that go against their field's usual direction. Lowering a pair, such as a
-/// ballot, always counts.
-fn unusual_rollbacks<'r>(case: &Case<'r>) -> Vec<StepChange<'r>> {
-    let run = case.run;
-    let mut by_field: BTreeMap<String, Vec<StepChange<'r>>> = BTreeMap::new();
-    for step in case.backwards().filter(|&step| run.kind(step) != Kind::Up) {
-        for change in run.changes(step) {
-            if !change.is_about_calls() {
-                by_field
-                    .entry(change.field())
-                    .or_default()
-                    .push((step, change));
-            }
-        }
-    }
-
-    let is_rollback = |(_, change): &StepChange<'_>| {
-        change.decrease().is_some() || change.lowers_pair() || change.now.is_none()
-    };
-    let mut unusual = Vec::new();
-    for changes in by_field.into_values() {
-        let (mut rollbacks, mut advances): (Vec<_>, Vec<_>) =
-            changes.into_iter().partition(is_rollback);
-        advances.dedup_by_key(|(step, _)| *step);
-        if advances.len() <= ADVANCES_PER_ROLLBACK * rollbacks.len() {
-            rollbacks.retain(|(_, change)| change.lowers_pair());
-        }
-        unusual.extend(rollbacks);
-    }
-    unusual
 }
 
 /// Returns the step that computed the wrong response, which the failing node may only have relayed.

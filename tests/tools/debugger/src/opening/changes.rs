@@ -24,7 +24,7 @@ impl Sentence<'_> {
     }
 
     /// Returns the reasons not to report `change`, most serious first.
-    fn drawbacks(&self, change: &Change, step_switches_role: bool) -> [bool; 10] {
+    fn drawbacks(&self, change: &Change, step_switches_role: bool) -> [bool; 11] {
         let is_requested = self.finding.path.iter().any(|path| change.touches(path));
         // A node that takes on a role also fills that role's tables, which is less interesting.
         let fills_table = step_switches_role && change.was.is_none() && change.path.ends_with(']');
@@ -39,6 +39,7 @@ impl Sentence<'_> {
         [
             !is_requested || fills_table,
             change.is_ellipsis(),
+            !self.run.is_checked_field(change),
             !is_learners && !change.switches_role(),
             change.forgets_node(),
             !change.switches_variant(),

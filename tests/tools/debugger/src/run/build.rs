@@ -37,6 +37,7 @@ impl Run {
             nodes_with_drift: nodes_with_drift(events),
             envelopes: envelopes(events),
             saved_fields: Default::default(),
+            checked_stems: Default::default(),
             file,
         };
         run.number_tries();

@@ -29,16 +29,6 @@ fn shows_the_vote_that_elected_the_stale_leader() {
 }
 
 #[test]
-fn shows_the_reply_to_the_first_view_change_after_the_write() {
-    let text = stale_read("Node { view: 1 }", |run| {
-        run.step(3, "timer", "Check").send(2, "View(2)");
-        run.deliver().change("view", "1", "2");
-        run.step(2, "timer", "Report").send(3, "Ready(2)");
-    });
-    assert_contains(&text, "sends Ready(2) to S3");
-}
-
-#[test]
 fn shows_a_state_transfer_that_was_not_installed() {
     for (applied, is_shown) in [(3, true), (6, false)] {
         let text = stale_read("Server(Node { store: Store { applied: 6 } })", |run| {
@@ -218,21 +208,55 @@ fn the_default_replay_folds_repeated_restarts_and_shows_a_cancelled_timer() {
 }
 
 #[test]
-fn shows_a_decrease_only_if_the_number_normally_rises() {
-    for (peak, is_shown) in [(4, true), (3, false)] {
-        let text = stale_read("Node { commit: 0 }", |run| {
-            for old in 0..peak {
-                run.step(3, "timer", "Commit").change(
-                    "commit",
-                    &old.to_string(),
-                    &(old + 1).to_string(),
-                );
-            }
-            run.step(3, "timer", "Reset")
-                .change("commit", &peak.to_string(), "2");
+fn shows_an_overtaken_message_only_if_it_takes_something_back() {
+    for (was, now, is_shown) in [("2", "1", true), ("2", "3", false)] {
+        let text = stale_read("Node { end: 0 }", |run| {
+            let old = run.step(1, "timer", "Tick").send(3, "Old").last("send");
+            run.step(1, "timer", "Tick").send(3, "New");
+            run.deliver().change("end", "0", "2");
+            run.step(3, "recv", "")
+                .set("id", old)
+                .change("end", was, now);
         });
-        assert_eq!(text.contains("Reset fires"), is_shown, "{text}");
+        assert_eq!(text.contains("S3 gets Old"), is_shown, "{text}");
     }
+}
+
+#[test]
+fn a_script_that_loses_several_messages_has_none_of_them_blamed() {
+    let look_at = |messages: &[&str]| {
+        let mut run = Sketch::with_fields("Node { sum: 0 }");
+        for message in messages {
+            run.step(3, "timer", "Tick").send(1, message).lose();
+        }
+        for _ in 0..4 {
+            run.step(2, "timer", "Tick").change("ticks", "1", "2");
+        }
+        run.step(2, "op", "Read").answer("Value(0)");
+        run.look_at("")
+    };
+    assert_contains(&look_at(&["Ping"]), "is lost");
+    assert_omits(&look_at(&["Ping", "Vote"]), "is lost");
+}
+
+#[test]
+fn of_several_changed_fields_the_one_that_the_invariant_reads_is_shown() {
+    let mut run = Sketch::with_fields("Node { term: 0 }");
+    run.step(2, "timer", "Election").send(1, "Elect");
+    run.deliver()
+        .set("s", json!({"current_term": 1, "voted_for": 2}))
+        .change("term", "t0", "t1")
+        .change("vote", "None", "Some(n2)");
+    run.step(1, "timer", "Tick").change("commit", "0", "3");
+    run.step(1, "crash", "");
+    run.step(1, "up", "")
+        .change("commit", "3", "0")
+        .change("vote", "Some(n2)", "None");
+
+    let text = run.look_at("S1 voted for S2 in term 1, but it has forgotten that vote");
+    assert_contains(&text, "vote None → S2");
+    assert_contains(&text, "it has lost vote = S2");
+    assert_omits(&run.look_at("S1 is wrong"), "vote");
 }
 
 #[test]

@@ -17,6 +17,7 @@ fn a_later_message_of_the_same_kind_may_be_a_resend() {
         ("Append([1, 2])", "lost."),
     ] {
         let mut run = counter_nodes();
+        run.seed = Some(1);
         run.step(1, "op", "Add").change("count", "0", "1");
         run.send(2, "Append([1])").lose();
         run.send(3, "Append([1])").lose();

@@ -19,6 +19,8 @@ pub(super) struct Sketch {
     head: usize,
     /// The time in microseconds. Advance it after the last step to make the run look stuck.
     pub(super) now: u64,
+    /// Set this to make it a random run.
+    pub(super) seed: Option<u64>,
     /// The trace's [`Facts`](crate::Facts), as JSON.
     pub(super) facts: Value,
     /// The learner's functions.
@@ -143,9 +145,9 @@ impl Sketch {
             .collect();
         let violation = json!({"t": self.now, "invariant": "I", "message": message, "nodes": [],
             "calls": calls});
-        let file = json!({"v": 1, "lab": "", "title": "", "seed": null, "kept": [], "nodes": nodes,
-            "violation": violation, "events": self.events, "facts": self.facts.as_object().cloned().unwrap_or_default(),
-            "outline": self.outline});
+        let file = json!({"v": 1, "lab": "", "title": "", "seed": self.seed, "kept": [],
+            "nodes": nodes, "violation": violation, "events": self.events,
+            "facts": self.facts.as_object().cloned().unwrap_or_default(), "outline": self.outline});
         Run::new(TraceFile::from_json(&file.to_string()).unwrap())
     }
 
