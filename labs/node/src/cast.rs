@@ -4,6 +4,7 @@
 //! The macro wraps them in an enum, the *cast*, with one variant for each role. A node's
 //! configuration says which role it plays. The items in this module support the generated code.
 
+use crate::driver::{Input, observer};
 use crate::{Answer, Ctx, Node, Role};
 
 /// A node type that plays a role in the cast `C`. [`cast!`](crate::cast!) implements it.
@@ -34,12 +35,17 @@ pub fn boot<C: Node, N: Member<C>>(cx: &mut Ctx<'_, C>) -> N {
     cx.scope_boot(&role())
 }
 
-/// Runs one of a member's handlers. Its responses go straight to the clients and keep their order
-/// among its other effects, so a crash can happen between a response and a later sync.
-pub fn run<C: Node, N: Member<C>>(cx: &mut Ctx<'_, C>, handler: impl FnOnce(&mut Ctx<'_, N>)) {
+/// Runs a member's handler for `input`. Its responses go straight to the clients and keep their
+/// order among its other effects, so a crash can happen between a response and a later sync.
+pub fn run<C: Node, N: Member<C>>(
+    cx: &mut Ctx<'_, C>,
+    node: &mut N,
+    input: Input<N::Msg, N::Timer, N::Op>,
+) {
     let role = role::<C, N>();
     let cfg = (role.cfg)(cx.cfg());
     let forward = |answer: Answer<N::Ret>| Some(N::ret(answer.ret));
+    let handler = |cx: &mut Ctx<'_, N>| observer::step(node, cx, input);
     cx.nest(cfg, role.dir, role.msg, role.timer, forward, handler);
 }
 
@@ -174,7 +180,7 @@ macro_rules! cast {
                     $($Cast::$Role(node) => $crate::cast::run::<
                         Self,
                         $crate::cast!(@type $held $(, $node)?),
-                    >(cx, |cx| node.on_message(cx, from, msg)),)+
+                    >(cx, node, $crate::driver::Input::Message(from, msg)),)+
                 }
             }
 
@@ -183,7 +189,7 @@ macro_rules! cast {
                     $($Cast::$Role(node) => $crate::cast::run::<
                         Self,
                         $crate::cast!(@type $held $(, $node)?),
-                    >(cx, |cx| node.on_timer(cx, timer)),)+
+                    >(cx, node, $crate::driver::Input::Timer(timer)),)+
                 }
             }
 
@@ -193,7 +199,8 @@ macro_rules! cast {
                         type Member = $crate::cast!(@type $held $(, $node)?);
                         match <Member as $crate::cast::Member<Self>>::op(op) {
                             Ok(op) => {
-                                $crate::cast::run::<Self, Member>(cx, |cx| node.on_op(cx, id, op))
+                                let input = $crate::driver::Input::Op(id, op);
+                                $crate::cast::run::<Self, Member>(cx, node, input)
                             }
                             Err(ret) => cx.ret(id, ret),
                         }
@@ -206,7 +213,7 @@ macro_rules! cast {
                     $($Cast::$Role(node) => $crate::cast::run::<
                         Self,
                         $crate::cast!(@type $held $(, $node)?),
-                    >(cx, |cx| node.on_cancel(cx, id)),)+
+                    >(cx, node, $crate::driver::Input::Cancel(id)),)+
                 }
             }
 

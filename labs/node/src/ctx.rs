@@ -1,6 +1,8 @@
 //! The context through which a handler sends messages, sets timers and uses its disk.
 
-use crate::driver::{Deed, Effect, Env, Moment, Output, TimerChange, record_origin};
+use crate::driver::{
+    Deed, Effect, Env, Input, Moment, Output, TimerChange, observer, record_origin,
+};
 use crate::{Addr, Answer, DiskRef, LocalTime, Node, OpId, Role, WallTime};
 use std::fmt::Display;
 use std::ops::Range;
@@ -11,12 +13,12 @@ use std::time::Duration;
 /// Methods such as [`send`](Ctx::send) don't act immediately. They add an effect to a list, which
 /// the driver carries out in order after the handler returns.
 pub struct Ctx<'a, N: Node> {
-    at: Moment,
+    pub(crate) at: Moment,
     cfg: &'a N::Config,
     /// The prefix of this node's file names. It's empty unless the node is embedded in another.
-    dir: String,
-    env: &'a mut dyn Env,
-    out: &'a mut Output<N>,
+    pub(crate) dir: String,
+    pub(crate) env: &'a mut dyn Env,
+    pub(crate) out: &'a mut Output<N>,
 }
 
 impl<'a, N: Node> Ctx<'a, N> {
@@ -158,11 +160,23 @@ impl<'a, N: Node> Ctx<'a, N> {
         self.scope_with(cfg, role.dir, role.msg, role.timer, run).1
     }
 
+    /// Like [`Ctx::scope`], but calls the handler for `input` itself. The simulator can then see that
+    /// call, and tell you if it broke one of the lab's rules.
+    #[must_use = "an inner node's responses are lost unless you handle them"]
+    pub fn scope_step<I: Node>(
+        &mut self,
+        role: &Role<N, I>,
+        node: &mut I,
+        input: Input<I::Msg, I::Timer, I::Op>,
+    ) -> Vec<Answer<I::Ret>> {
+        self.scope(role, |cx| observer::step(node, cx, input))
+    }
+
     /// Boots an embedded node. It shouldn't respond to an operation while it boots, and any such
     /// response is dropped.
     pub fn scope_boot<I: Node>(&mut self, role: &Role<N, I>) -> I {
         let cfg = (role.cfg)(self.cfg);
-        self.scope_with(cfg, role.dir, role.msg, role.timer, |cx| I::boot(cx))
+        self.scope_with(cfg, role.dir, role.msg, role.timer, observer::boot)
             .0
     }
 

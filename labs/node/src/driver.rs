@@ -5,15 +5,18 @@
 //! After each call, it carries out the effects and timer changes in the [`Output`].
 
 mod files;
+pub(crate) mod observer;
 mod origin;
 mod probe;
 
 pub use files::Files;
+pub use observer::{Observation, Observer, Start};
 pub(crate) use origin::record_origin;
 pub use origin::{Deed, Origin};
 pub use probe::{probe, take_probes};
 
 use crate::{Addr, Ctx, LocalTime, Node, OpId, WallTime};
+use std::any::TypeId;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -126,6 +129,10 @@ pub trait Env {
     fn may_be_damaged(&self) -> bool {
         true
     }
+    /// Returns who wants to see the handler calls of a node with this type, if anyone does.
+    fn observer(&mut self, _node: TypeId) -> Option<&mut dyn Observer> {
+        None
+    }
 }
 
 /// Where and when a handler runs.
@@ -172,8 +179,7 @@ impl<N: Node> Default for Output<N> {
 
 /// Boots a node, and appends its effects and timer changes to `out`.
 pub fn boot<N: Node>(at: Moment, cfg: &N::Config, env: &mut dyn Env, out: &mut Output<N>) -> N {
-    let mut cx = Ctx::new(at, cfg, env, out);
-    N::boot(&mut cx)
+    observer::boot(&mut Ctx::new(at, cfg, env, out))
 }
 
 /// Runs the handler for `input`, and appends its effects and timer changes to `out`.
@@ -185,11 +191,5 @@ pub fn step<N: Node>(
     input: Input<N::Msg, N::Timer, N::Op>,
     out: &mut Output<N>,
 ) {
-    let mut cx = Ctx::new(at, cfg, env, out);
-    match input {
-        Input::Message(from, msg) => node.on_message(&mut cx, from, msg),
-        Input::Timer(timer) => node.on_timer(&mut cx, timer),
-        Input::Op(id, op) => node.on_op(&mut cx, id, op),
-        Input::Cancel(id) => node.on_cancel(&mut cx, id),
-    }
+    observer::step(node, &mut Ctx::new(at, cfg, env, out), input);
 }

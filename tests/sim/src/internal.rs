@@ -34,6 +34,11 @@ pub mod interactive {
     pub use crate::interactive::*;
 }
 
+/// Rules for single handler calls, which explain a failure.
+pub mod referee {
+    pub use crate::referee::*;
+}
+
 /// The record of a run.
 pub mod trace {
     pub use crate::trace::*;

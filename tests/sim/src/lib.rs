@@ -134,6 +134,7 @@ mod machine;
 mod name;
 mod panics;
 mod printed;
+mod referee;
 mod regress;
 mod report;
 mod runs;

@@ -11,9 +11,10 @@ mod env;
 use crate::breadcrumb;
 use crate::disk::{Disk, Kept};
 use crate::panics::{self, Panic};
+use crate::referee::Referee;
 use crate::shared::Shared;
 use env::HandlerEnv;
-use node::driver::{self, DiskOp, Effect, FileName, Input, Moment, Origin, Output};
+use node::driver::{DiskOp, Effect, FileName, Input, Moment, Origin, Output};
 use node::{Addr, AfterFailedSync, LocalTime, Node};
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
@@ -39,6 +40,7 @@ pub struct Machine<N: Node> {
     /// If set, each handler adds the source locations of its effects. A clone of the machine
     /// doesn't collect them.
     pub(crate) origins: Option<Vec<Origin>>,
+    pub(crate) referee: Referee,
 }
 
 impl<N: Node> Clone for Machine<N> {
@@ -53,11 +55,12 @@ impl<N: Node> Clone for Machine<N> {
             syncing: self.syncing,
             is_damaged: self.is_damaged,
             origins: None,
+            referee: self.referee.clone(),
         }
     }
 }
 
-/// Equality ignores the configuration, `is_damaged` and `origins`.
+/// Equality ignores the configuration, `is_damaged`, `origins` and the referee.
 impl<N: Node> PartialEq for Machine<N> {
     fn eq(&self, other: &Self) -> bool {
         self.addr == other.addr
@@ -119,6 +122,7 @@ impl<N: Node> Machine<N> {
             syncing: false,
             is_damaged: false,
             origins: None,
+            referee: Referee::default(),
         }
     }
 
@@ -179,7 +183,7 @@ impl<N: Node> Machine<N> {
             origins: &mut self.origins,
             is_damaged: self.is_damaged,
         };
-        let node = panics::catch(|| driver::boot(at, &*self.cfg, &mut env, out));
+        let node = panics::catch(|| self.referee.boot(at, &*self.cfg, &mut env, out));
         self.node = Some(node?);
         Ok(())
     }
@@ -204,7 +208,10 @@ impl<N: Node> Machine<N> {
             origins: &mut self.origins,
             is_damaged: self.is_damaged,
         };
-        panics::catch(|| driver::step(node, at, &*self.cfg, &mut env, input, out))
+        panics::catch(|| {
+            self.referee
+                .step(node, at, &*self.cfg, &mut env, input, out)
+        })
     }
 
     /// Drains a handler's effects, and carries them out up to the `interruption`.

@@ -51,6 +51,9 @@ pub(crate) fn describe(record: &Record) -> String {
         _ => invariant,
     };
     let mut text = format!("{label}: {}", lists::wrap(&record.message));
+    if let Some(finding) = record.findings.first() {
+        text += &format!("\n  the first broken rule: {finding}");
+    }
     if let Some(location) = &record.location {
         text += &format!("\n  at {location}");
     }

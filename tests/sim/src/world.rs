@@ -67,6 +67,7 @@ use crate::call::{Call, EVERY_OPERATION_ANSWERED};
 use crate::check::{Checker, Event, Step, Violation};
 use crate::machine::count_effects;
 use crate::panics::Panic;
+use crate::referee::{self, Mode, Referee};
 use crate::runs::Failure;
 use crate::scenario::Scenario;
 use crate::time::{SimTime, micros};
@@ -152,11 +153,16 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     ) -> Self {
         let mut net = Network::new(&scenario, injector, seed.is_none());
         net.watched = checker.watches_messages().then(Vec::new);
-        let hosts: Vec<Host<N>> = scenario
+        let mut hosts: Vec<Host<N>> = scenario
             .places
             .iter()
             .map(|place| Host::new(place.addr, place.cfg.clone(), place.disk, seed))
             .collect();
+        if *referee::MODE == Some(Mode::Audit) {
+            for host in &mut hosts {
+                host.machine.referee = Referee::appointed();
+            }
+        }
 
         breadcrumb::set_seed(seed);
         for place in &scenario.places {
@@ -212,6 +218,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.net.recorder = Some(Box::new(recorder));
         for host in &mut self.core.hosts {
             host.machine.origins = self.core.scenario.internal.detailed.then(Vec::new);
+        }
+
+        if *referee::MODE == Some(Mode::Explain) {
+            // An earlier run of the test must have passed.
+            referee::take_findings();
+            for host in &mut self.core.hosts {
+                host.machine.referee = Referee::appointed();
+            }
         }
     }
 

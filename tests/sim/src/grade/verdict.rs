@@ -5,8 +5,9 @@ use super::Test;
 use super::failed::Failed;
 use crate::key::{FaultKey, KIT_VERSION};
 use crate::panics::{self, Panic};
+use crate::referee::{self, Mode};
 use crate::scenario::names::{name_remaining, without_addresses};
-use sim_trace::protocol::{Record, Verdict};
+use sim_trace::protocol::{Finding, Record, Verdict};
 
 /// The version of the [`Record`] format.
 const RECORD_VERSION: u32 = 1;
@@ -28,6 +29,15 @@ impl Test {
             Some(failed) => failed,
             None => Failed::new(Verdict::Passed, self.invariant, ""),
         };
+
+        let mut findings = referee::take_findings();
+        for finding in &mut findings {
+            finding.deed = name_remaining(&self.names, &finding.deed);
+        }
+        if *referee::MODE == Some(Mode::Audit) && !findings.is_empty() {
+            let lines: Vec<String> = findings.iter().map(Finding::to_string).collect();
+            result = Failed::new(Verdict::Failed, "the referee", &lines.join("\n"));
+        }
 
         result.message = without_addresses(&self.names, &result.message);
         // A panic's message is the learner's own text, so we leave the rest of it as it is.
@@ -64,6 +74,8 @@ impl Test {
             judged: Some(self.judged_runs).filter(|runs| *runs > 0),
             events: self.events,
             costs: self.costs,
+            has_referee: referee::is_appointed(),
+            findings,
         }
     }
 

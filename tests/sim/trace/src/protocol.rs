@@ -76,6 +76,31 @@ pub struct Record {
     /// The solution's measured costs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub costs: Vec<Cost>,
+    /// Whether the test's lab has rules for a referee.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_referee: bool,
+    /// With `LAB_REFEREE`, the first time that each rule was broken, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<Finding>,
+}
+
+/// A handler call that broke one of its lab's rules.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Finding {
+    /// Who did what, such as "S1 voted for S3 after it had voted for S2".
+    pub deed: String,
+    /// What the rule requires, such as "a server only votes once in each term".
+    pub rule: String,
+    /// The task that states the rule, on each route that has one.
+    pub tasks: Vec<String>,
+    /// `file:line` of the effect that the deed is about, if there is one.
+    pub location: Option<String>,
+}
+
+impl std::fmt::Display for Finding {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}, but {}.", self.deed, self.rule)
+    }
 }
 
 /// One measured cost of a solution. Lower is better.
