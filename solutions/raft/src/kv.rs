@@ -8,6 +8,7 @@ use crate::message::Msg;
 use crate::op::{Op, Ret};
 use crate::sessions::{Known, Sessions};
 use crate::{Raft, Timer};
+use node::driver::Input;
 use node::{Addr, Answer, Ctx, LocalTime, Node, OpId, Role};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -198,8 +199,8 @@ impl Kv {
     }
 
     /// Runs one step of Raft and handles its replies. Provided.
-    fn raft(&mut self, cx: &mut Ctx<'_, Self>, run: impl FnOnce(&mut Raft, &mut Ctx<'_, Raft>)) {
-        for answer in cx.scope(&RAFT, |cx| run(&mut self.raft, cx)) {
+    fn raft(&mut self, cx: &mut Ctx<'_, Self>, input: Input<Msg, Timer, Op>) {
+        for answer in cx.scope_step(&RAFT, &mut self.raft, input) {
             self.hear(cx, answer);
         }
         if !self.reads.is_empty() {
@@ -216,7 +217,7 @@ impl Kv {
             let index = applied;
             let id = OpId::inner(self.number());
             let op = Op::Compact { index, image };
-            for answer in cx.scope(&RAFT, |cx| self.raft.on_op(cx, id, op)) {
+            for answer in cx.scope_step(&RAFT, &mut self.raft, Input::Op(id, op)) {
                 self.hear(cx, answer);
             }
         }
@@ -306,16 +307,16 @@ impl Node for Kv {
             next: WATCH,
             compacted: Index(0),
         };
-        kv.raft(cx, |raft, cx| raft.on_op(cx, OpId::inner(WATCH), Op::Watch));
+        kv.raft(cx, Input::Op(OpId::inner(WATCH), Op::Watch));
         kv
     }
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
-        self.raft(cx, |raft, cx| raft.on_message(cx, from, msg));
+        self.raft(cx, Input::Message(from, msg));
     }
 
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Timer) {
-        self.raft(cx, |raft, cx| raft.on_timer(cx, timer));
+        self.raft(cx, Input::Timer(timer));
     }
 
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, op: KvOp) {
@@ -330,7 +331,7 @@ impl Node for Kv {
             KvOp::Change(change) => self.errand(number, id, Op::Change(change)),
             KvOp::Transfer(to) => self.errand(number, id, Op::Transfer(to)),
         };
-        self.raft(cx, |raft, cx| raft.on_op(cx, OpId::inner(number), op));
+        self.raft(cx, Input::Op(OpId::inner(number), op));
     }
 
     fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
@@ -342,7 +343,7 @@ impl Node for Kv {
         for number in numbers {
             self.reads.remove(&number);
             self.errands.remove(&number);
-            self.raft(cx, |raft, cx| raft.on_cancel(cx, OpId::inner(number)));
+            self.raft(cx, Input::Cancel(OpId::inner(number)));
         }
     }
 

@@ -3,8 +3,9 @@
 
 use super::{ELECTION, Server, same};
 use dist_raft::{AppendResult, Appended, Index, Msg, Timer};
-use node::driver::{self, Effect, Files, Input, Moment, Output, TimerChange};
+use node::driver::{Effect, Files, Input, Moment, Output, TimerChange};
 use node::{Addr, LocalTime, OpId, WallTime};
+use sim::internal::referee::Referee;
 use std::time::Duration;
 
 /// A server whose network and clock the test controls. Random draws always return the smallest
@@ -14,6 +15,7 @@ pub struct Alone<N: Server> {
     now: LocalTime,
     cfg: N::Config,
     node: N,
+    referee: Referee,
     asked: u64,
     /// The running timers, and when each is due.
     pending: Vec<(Timer, LocalTime)>,
@@ -32,12 +34,14 @@ impl<N: Server> Alone<N> {
     pub fn boot(me: Addr, cfg: N::Config) -> Self {
         let now = LocalTime::from_micros(1_000_000);
         let mut out = Output::default();
-        let node = driver::boot(moment(me, now), &cfg, &mut Files::default(), &mut out);
+        let mut referee = Referee::appointed();
+        let node = referee.boot(moment(me, now), &cfg, &mut Files::default(), &mut out);
         let mut alone = Alone {
             me,
             now,
             cfg,
             node,
+            referee,
             asked: 0,
             pending: Vec::new(),
             first_round: None,
@@ -57,7 +61,7 @@ impl<N: Server> Alone<N> {
 
     fn step(&mut self, input: Input<Msg, Timer, N::Op>) {
         let (mut out, at) = (Output::default(), moment(self.me, self.now));
-        driver::step(&mut self.node, at, &self.cfg, &mut Files::default(), input, &mut out);
+        self.referee.step(&mut self.node, at, &self.cfg, &mut Files::default(), input, &mut out);
         self.settle(out);
     }
 

@@ -4,8 +4,9 @@
 use super::alone::moment;
 use super::{ELECTION, HEARTBEAT, THREE, same};
 use dist_raft::{Config, Index, Msg, Op, Raft, Ret, Timer, View};
-use node::driver::{self, Effect, Files, Input, Output, TimerChange};
+use node::driver::{Effect, Files, Input, Output, TimerChange};
 use node::{Addr, LocalTime, Node, OpId};
+use sim::internal::referee::Referee;
 use std::collections::VecDeque;
 
 /// The clock does not advance.
@@ -17,6 +18,7 @@ pub struct One {
     me: Addr,
     cfg: Config,
     raft: Raft,
+    referee: Referee,
     /// The files on its disk.
     pub files: Files,
     /// Messages that the server has sent and the test has not taken yet.
@@ -44,11 +46,13 @@ impl One {
     /// Boots `me` with this configuration and these files.
     pub fn boot_from(me: Addr, cfg: Config, mut files: Files) -> One {
         let mut out = Output::default();
-        let raft = driver::boot(moment(me, NOW), &cfg, &mut files, &mut out);
+        let mut referee = Referee::appointed();
+        let raft = referee.boot(moment(me, NOW), &cfg, &mut files, &mut out);
         let mut one = One {
             me,
             cfg,
             raft,
+            referee,
             files,
             sent: Vec::new(),
             timer_reset: false,
@@ -92,7 +96,7 @@ impl One {
 
     fn input(&mut self, input: Input<Msg, Timer, Op>) {
         let (mut out, at) = (Output::default(), moment(self.me, NOW));
-        driver::step(&mut self.raft, at, &self.cfg, &mut self.files, input, &mut out);
+        self.referee.step(&mut self.raft, at, &self.cfg, &mut self.files, input, &mut out);
         self.settle(out);
     }
 
