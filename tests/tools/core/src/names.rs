@@ -144,7 +144,7 @@ pub fn find_with_stage<'w>(
 
 /// The subcommands of `cargo lab check`. Any other word there names a lab, so a lab can't have one
 /// of these names.
-pub const CHECKS: [&str; 12] = [
+pub const CHECKS: [&str; 14] = [
     "files",
     "foreign",
     "further",
@@ -152,8 +152,10 @@ pub const CHECKS: [&str; 12] = [
     "hunts",
     "links",
     "mutants",
+    "referee",
     "release",
     "short",
+    "silence",
     "stages",
     "tasks",
     "variants",

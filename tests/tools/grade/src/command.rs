@@ -10,7 +10,7 @@ use lab_core::build::crates;
 use lab_core::limits::Enforced;
 use lab_core::report::readable::wrap_to_terminal;
 use lab_core::report::{learner_tests, screen};
-use lab_core::run::testing::{self, Settings, Side};
+use lab_core::run::testing::{self, Referee, Settings, Side};
 use lab_core::source::rules::Violations;
 use lab_core::workbook::manifest::{Lab, Stage, Test};
 use lab_core::workbook::points::Points;
@@ -151,6 +151,7 @@ fn grade_lab(
     let settings = Settings {
         seed_key: key.value().map(str::to_string),
         rejected,
+        referee: Referee::Explains,
         ..Settings::default()
     };
     let package = testing::package(workbook, lab, Side::Learner);

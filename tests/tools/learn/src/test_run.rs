@@ -11,7 +11,7 @@ use lab_core::build::crates;
 use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::regressions;
-use lab_core::run::testing::{self, Settings, Side};
+use lab_core::run::testing::{self, Referee, Settings, Side};
 use lab_core::run::trace;
 use lab_core::source::rules::Violations;
 use lab_core::text::spelling::suggestion;
@@ -23,6 +23,7 @@ use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::{StageResult, TestResult};
 use lab_source::route::Route;
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The tests to run: all those in `stages`, or only the one named `test`.
@@ -112,6 +113,18 @@ fn reject_ambiguous<'l>(word: &str, tests: impl Iterator<Item = &'l Test>) -> Re
     Ok(())
 }
 
+/// Returns the names of the lab's tests that have ever passed on its current route.
+pub fn passed_before(workbook: &Workbook, lab: &Lab) -> Result<BTreeSet<String>, Error> {
+    let progress = standing::load(workbook)?;
+    let tests = lab
+        .stages
+        .iter()
+        .flat_map(|stage| progress.stage(&lab.name, stage.number()).tests);
+    Ok(tests
+        .filter_map(|(name, has_passed)| has_passed.then_some(name))
+        .collect())
+}
+
 /// Builds and runs the selected tests, and saves the results unless [`Settings::is_partial`]. A
 /// canceled run only keeps those of the stages that it had finished.
 pub fn run(
@@ -129,6 +142,8 @@ pub fn run(
     let mut settings = settings.clone();
     settings.on_first_failure = Some(screen::print_first_failure);
     settings.locates_fault = true;
+    settings.referee = Referee::Explains;
+    settings.passed_before = passed_before(workbook, lab)?;
     settings.stops_after_timeout = true;
     if !settings.is_partial() {
         settings.rejected = Violations::find(workbook, lab).by_stage();

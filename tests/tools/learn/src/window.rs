@@ -97,6 +97,8 @@ struct Window<'w> {
     /// The failure to fix in the last run, which `r` and `p` replay. The one on disk can be from
     /// another command, such as the replay page's test of another stage.
     failure: Option<Failure>,
+    /// The task that states the rule that the last run's failure broke.
+    rule_task: Option<String>,
     /// [`Outcome::are_tasks_written`] for the last run.
     are_tasks_written: bool,
     /// Whether the last failure has a run that `p` can draw.
@@ -146,6 +148,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         task_on_screen: None,
         outcome_on_screen: None,
         failure: None,
+        rule_task: None,
         are_tasks_written: false,
         has_diagram: false,
         catch_to_replay: None,
@@ -261,6 +264,7 @@ impl<'w> Window<'w> {
         style::put("\n");
         self.outcome_on_screen = None;
         self.failure = None;
+        self.rule_task = None;
         self.are_tasks_written = false;
         self.has_diagram = false;
         self.catch_to_replay = None;
@@ -331,6 +335,8 @@ impl<'w> Window<'w> {
             let code = testing::package(self.workbook, self.lab, Side::Learner).code_hash();
             Failure::new(&self.lab.name, outcome.result.stage, test, code)
         });
+        let shown = self.failure_to_show(&outcome).or(outcome.failure());
+        self.rule_task = shown.and_then(|test| Some(test.broken_rule.as_ref()?.task.clone()));
         self.are_tasks_written = outcome.are_tasks_written();
         let has_failed_run = outcome.failure().is_some_and(|test| test.replay.is_some());
         let catch = self.catches.newest(&self.lab.name, &outcome.result);
@@ -441,6 +447,7 @@ impl<'w> Window<'w> {
     ) -> Result<(), Error> {
         self.lab = lab;
         self.stage = stage;
+        self.rule_task = None;
         self.is_search_prepared = false;
         self.watched.set(self.workbook.lab_folder(&lab.name));
         self.open_book_once();

@@ -8,6 +8,7 @@ use crate::console;
 use crate::limits::Enforced;
 use crate::report::costs;
 use crate::report::readable::{is_code, without_codes, wrap_to_terminal};
+use crate::run::regressions;
 use crate::run::regressions::fault_count;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab_base::style::{self, Color, paint};
@@ -213,10 +214,20 @@ pub fn summary(result: &StageResult) -> String {
     let untried = result.tests.iter().filter(|test| test.untried).count();
     let failed = total - passed - todo - not_built - untried;
 
+    let open_task = regressions::open_task(result);
+    let is_for_later = |test: &&TestResult| {
+        test.may_be_unwritten && Some(test.task_index) > open_task && regressions::found_a_bug(test)
+    };
+    let failed_label = match result.tests.iter().filter(is_for_later).count() {
+        later if later == 0 || untried > 0 => "failed".to_string(),
+        1 => "failed (1 in a later task)".to_string(),
+        later => format!("failed ({later} in later tasks)"),
+    };
+
     let mut parts = Vec::new();
     for (count, label) in [
         (passed, "passed"),
-        (failed, "failed"),
+        (failed, &failed_label),
         (todo, "to do"),
         (not_built, "not built"),
         (untried, "not tried"),
@@ -281,14 +292,31 @@ fn format_failure_details(test: &TestResult) -> String {
         return String::new();
     }
 
-    let mut text = wrap_indented(MARGIN, &verdict(test));
+    let mut text = wrap_indented(MARGIN, &broken_rule(test));
+    text += &wrap_indented(MARGIN, &verdict(test));
     text += &wrap_indented(MARGIN, &backtrace(test));
     if let Some(explanation) = &test.explanation {
-        text += &wrap_indented(NARROW_MARGIN, &explanation.look_at);
+        text += &wrap_indented(NARROW_MARGIN, look_at(test));
         text += &wrap_indented(NARROW_MARGIN, &explanation.context);
     }
     text += &wrap_indented(MARGIN, &how_to_replay(test));
     text + &printed(test)
+}
+
+/// Returns the lines about the rule that the test's run broke, or an empty string.
+pub fn broken_rule(test: &TestResult) -> String {
+    test.broken_rule
+        .as_ref()
+        .map_or_default(|rule| format!("{}\n{}", rule.sentence(), rule.describe_places()))
+}
+
+/// Returns the debugger's guesses at the steps that matter, unless we know which rule was broken.
+pub fn look_at(test: &TestResult) -> &str {
+    let guesses = test
+        .explanation
+        .as_ref()
+        .filter(|_| test.broken_rule.is_none());
+    guesses.map_or("", |explanation| &explanation.look_at)
 }
 
 fn wrap_indented(margin: &str, text: &str) -> String {

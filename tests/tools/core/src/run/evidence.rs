@@ -17,7 +17,7 @@ use std::sync::atomic::AtomicBool;
 
 /// The environment variables that select what a test runs and records. We clear them, so that a
 /// test doesn't inherit them from the user's shell.
-const HARNESS_VARS: [&str; 15] = [
+const HARNESS_VARS: [&str; 16] = [
     "LAB_SEEDS",
     "LAB_SEED",
     "LAB_KEEP",
@@ -33,6 +33,7 @@ const HARNESS_VARS: [&str; 15] = [
     "LAB_BREADCRUMB",
     "LAB_PLANTED",
     "LAB_TITLE",
+    "LAB_REFEREE",
 ];
 
 /// Identifies one test in a test program.

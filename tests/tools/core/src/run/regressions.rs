@@ -127,7 +127,8 @@ pub fn failures(result: &StageResult) -> Vec<&TestResult> {
 }
 
 /// Picks the best of the [`failures`] to replay, and returns it with its stage. We prefer a failed
-/// check or a panic, then a test that has a trace, then an earlier stage, and then a simpler run.
+/// check or a panic, then a known broken rule, then a test that has a trace, then an earlier stage,
+/// and then a simpler run.
 pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
     results
         .iter()
@@ -135,6 +136,7 @@ pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
         .min_by_key(|(stage, test)| {
             (
                 !found_a_bug(test),
+                test.broken_rule.is_none(),
                 test.replay.is_none(),
                 *stage,
                 complexity(test),
@@ -145,8 +147,13 @@ pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
 /// Returns the first failure of a test that calls the code directly. It says which input gave which
 /// wrong result, whereas a simulated run only shows what followed from that.
 pub fn direct_failure(result: &StageResult) -> Option<&TestResult> {
-    let mut failures = failures(result).into_iter();
-    failures.find(|test| found_a_bug(test) && test.replay.is_none() && test.costs.is_empty())
+    let mut failures = failures(result);
+    if failures.iter().any(|test| test.broken_rule.is_some()) {
+        failures.retain(|test| test.broken_rule.is_some());
+    }
+    failures
+        .into_iter()
+        .find(|test| found_a_bug(test) && test.replay.is_none() && test.costs.is_empty())
 }
 
 /// Returns the lowest [`TestResult::task_index`] among the tests that didn't pass, other than

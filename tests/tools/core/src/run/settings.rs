@@ -39,6 +39,9 @@ pub struct Settings {
     /// Spend extra time to locate the faulty code: capture a panic's backtrace, and rerun a test
     /// that hit a limit to find the handler that never returned.
     pub locates_fault: bool,
+    pub referee: Referee,
+    /// The tests that have passed in earlier runs, which shows that their tasks are written.
+    pub passed_before: BTreeSet<String>,
     /// In a copy that has our versions of the tasks too, the value of `LAB_OURS` that chooses them.
     pub ours: Option<String>,
     /// A limit on each test's CPU time, in place of the lab's.
@@ -84,6 +87,17 @@ impl Settings {
             || self.schedule.is_some()
             || self.seeds.is_some_and(|seeds| seeds < DEFAULT_SEEDS)
     }
+}
+
+/// How to use the lab's referee, which knows the rules for each call of a handler.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Referee {
+    #[default]
+    Off,
+    /// Run a failed test again, to find the first rule that the code broke.
+    Explains,
+    /// Watch every run, and fail the test if a rule is broken.
+    Audits,
 }
 
 /// Which tests of a stage run.

@@ -6,6 +6,7 @@
 mod endless;
 mod graded;
 mod packages;
+mod referee;
 mod stage;
 
 pub use packages::{Side, package, proofs};
@@ -19,7 +20,7 @@ use crate::exec::process::End;
 use crate::limits::Limits;
 use crate::protocol::Record;
 use crate::run::evidence::{Evidence, TestProcess};
-pub use crate::run::settings::{Filter, Settings};
+pub use crate::run::settings::{Filter, Referee, Settings};
 use crate::run::{channel, trace};
 use crate::workbook::manifest::{Kind, Lab, Stage, Test};
 use crate::workbook::points::Points;
@@ -188,10 +189,10 @@ impl StageRunner<'_> {
         max: Points,
         judge: fn(&Evidence) -> (Verdict, String),
     ) -> Result<TestResult, Error> {
-        let mut limits = match self.settings.seeds {
-            Some(_) => self.lab.limits().for_many_seeds(),
-            None => self.lab.limits(),
-        };
+        let mut limits = self.lab.limits();
+        if self.settings.seeds.is_some() || self.settings.referee == Referee::Audits {
+            limits = limits.for_many_seeds();
+        }
         limits.cpu_seconds = self.settings.cpu_seconds.unwrap_or(limits.cpu_seconds);
         let process = TestProcess {
             program,
@@ -230,7 +231,11 @@ impl StageRunner<'_> {
             result.points = max;
         }
         if let Some(record) = evidence.record {
+            let has_referee = record.has_referee;
             copy_record(record, &mut result);
+            if has_referee {
+                result.findings = self.ask_referee(&process, &limits, &result)?;
+            }
         } else if matches!(verdict, Verdict::Failed | Verdict::Panicked) {
             result.location = evidence.location().map(channel::sanitize_message);
         }
@@ -291,6 +296,9 @@ impl StageRunner<'_> {
         }
         if settings.includes_ignored {
             command.arg("--include-ignored");
+        }
+        if settings.referee == Referee::Audits {
+            command.env("LAB_REFEREE", "audit");
         }
         if settings.count {
             command.env("LAB_COUNT", "1");

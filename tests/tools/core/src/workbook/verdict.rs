@@ -2,7 +2,7 @@
 //!
 //! The serialized fields are the format of `cargo lab grade --format json` and `.lab/results.json`.
 
-use crate::protocol::Cost;
+use crate::protocol::{Cost, Finding};
 use crate::workbook::hint_rules::rules;
 use crate::workbook::points::Points;
 use serde::{Deserialize, Serialize};
@@ -102,6 +102,12 @@ pub struct TestResult {
     pub runs: Option<u64>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub costs: Vec<Cost>,
+    /// The first rule that the failed run broke, if the lab's referee found one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub broken_rule: Option<BrokenRule>,
+    /// Everything that the referee found, even about tasks that the learner hasn't reached.
+    #[serde(skip)]
+    pub findings: Vec<Finding>,
     /// The length of the trace of a failed random run.
     #[serde(skip)]
     pub events: Option<usize>,
@@ -123,6 +129,40 @@ pub struct TestResult {
     /// On the whole route, the position in its stage of the task that makes the test pass.
     #[serde(skip)]
     pub task_index: usize,
+    /// On the whole route, whether the learner may not have gotten to that task yet.
+    #[serde(skip)]
+    pub may_be_unwritten: bool,
+}
+
+/// A handler call that broke a rule from the lab's pages.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BrokenRule {
+    /// Who did what.
+    pub deed: String,
+    /// What the rule requires, as a clause that can follow "but".
+    pub rule: String,
+    /// The task that states the rule on the learner's route.
+    pub task: String,
+    /// The `file:line` that asked for the effect in the sentence. The mistake may be elsewhere.
+    pub location: Option<String>,
+}
+
+impl BrokenRule {
+    pub fn sentence(&self) -> String {
+        format!("{}, but {}.", self.deed, self.rule)
+    }
+
+    /// Returns the sentences that say where to find the rule and the effect.
+    pub fn describe_places(&self) -> String {
+        let mut text = format!("Task {} states this rule.", self.task);
+        if let Some(location) = &self.location {
+            let short = location
+                .split_once("/src/")
+                .map_or(&location[..], |(_, file)| file);
+            text += &format!(" That was sent or set at {short}.");
+        }
+        text
+    }
 }
 
 /// The output of a test's process, without the lines from Rust's test harness.
@@ -281,6 +321,8 @@ impl TestResult {
             untried: false,
             runs: None,
             costs: Vec::new(),
+            broken_rule: None,
+            findings: Vec::new(),
             events: None,
             output: Output::default(),
             hits: None,
@@ -288,6 +330,7 @@ impl TestResult {
             explanation: None,
             is_extra: false,
             task_index: 0,
+            may_be_unwritten: false,
         }
     }
 }

@@ -188,6 +188,14 @@ fn write_failure(page: &mut String, test: &TestResult) {
         escape(&name),
         describe_verdict(test)
     );
+    if let Some(rule) = &test.broken_rule {
+        let text = format!("{} {}", rule.sentence(), rule.describe_places());
+        let _ = write!(
+            page,
+            "<p>{}</p>",
+            escape(&shortened(&text, MAX_MESSAGE_CHARS))
+        );
+    }
     if !test.message.is_empty() {
         let message = shortened(&test.message, MAX_MESSAGE_CHARS);
         let _ = write!(page, "<pre>{}</pre>", escape(&message));

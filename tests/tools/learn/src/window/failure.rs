@@ -37,6 +37,11 @@ fn add_verdict(layout: &mut Layout, test: &TestResult) {
         .filter(|line| layout.fits_one_row(line));
     layout.add_prose(Part::Top, &with_function.unwrap_or(heading));
 
+    if let Some(rule) = &test.broken_rule {
+        layout.add_prose(Part::Rule, &indented(&paint(Color::Bold, &rule.sentence())));
+        layout.add_prose(Part::Rule, &indented(&rule.describe_places()));
+    }
+
     let verdict = screen::verdict(test);
     // The lines after the first are a drawing, such as a history. In a panic or a failure without
     // an explanation, they're the rest of the message or a list of faults instead.
@@ -58,7 +63,7 @@ fn add_verdict(layout: &mut Layout, test: &TestResult) {
 fn add_evidence(layout: &mut Layout, test: &TestResult) {
     layout.add_prose(Part::Backtrace, &indented(&screen::backtrace(test)));
     if let Some(explanation) = &test.explanation {
-        layout.add_prose(Part::LookAt, &wrap::indented("  ", &explanation.look_at));
+        layout.add_prose(Part::LookAt, &wrap::indented("  ", screen::look_at(test)));
         layout.add_list(Part::Context, &wrap::indented("  ", &explanation.context));
     }
     let show_stars = false;

@@ -46,9 +46,25 @@ impl Window<'_> {
         Some(task)
     }
 
+    /// Returns the task that states the rule that the failure on the screen broke. It may be from an
+    /// earlier stage.
+    fn task_of_rule(&self) -> Option<Task> {
+        let number = self.rule_task.as_ref()?;
+        let mut stages = self.lab.stages.iter();
+        let stage = stages.find(|stage| stage.tasks.contains(number))?;
+        let pages = standing::pages(self.lab, stage);
+        Chapter::read(&self.workbook.root, &pages)
+            .without_checkpoints()
+            .task(number)
+    }
+
     /// Returns the text of the open task, if we can tell which one it is. The short course may
     /// first ask for its *obvious version*, a naive attempt with a bug, and then for the fix.
     pub(super) fn open_task(&self) -> Result<Option<Task>, Error> {
+        if let Some(task) = self.task_of_rule() {
+            return Ok(Some(task));
+        }
+
         let stage_progress =
             standing::load(self.workbook)?.stage(&self.lab.name, self.stage.number());
         let fails = |test: &Test| !stage_progress.passed_last(&test.name);
@@ -78,15 +94,15 @@ impl Window<'_> {
         }
     }
 
-    /// On the whole route, returns a line that says which task a `failure` belongs to. Without it, a
-    /// task that the learner hasn't begun looks like a bug in the one that they just finished.
+    /// Returns a line for a `failure` whose task may not be written yet. Without it, that would look
+    /// like a bug in the task that the learner has just finished.
     pub(super) fn task_of_failure(&self, failure: &TestResult) -> String {
-        match self.stage.tasks.get(failure.task_index) {
-            Some(task) if self.stage.route == Route::Whole => {
-                format!("  Next up is task {task}, which has to make this test pass:\n")
-            }
-            _ => String::new(),
+        let index = failure.task_index;
+        if !failure.may_be_unwritten || index == 0 {
+            return String::new();
         }
+        let [previous, task] = [index - 1, index].map(|index| &self.stage.tasks[index]);
+        format!("  The tests up to task {previous} pass. This one also needs task {task}:\n")
     }
 
     /// Returns true at the first stage of the first lab.

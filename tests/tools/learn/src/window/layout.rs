@@ -28,6 +28,8 @@ pub enum Part {
     Top,
     /// One line for each test.
     Tests,
+    /// The first rule that the failed run broke.
+    Rule,
     /// The compiler's error, the failure's message, or the recap of a finished stage.
     Verdict,
     /// What a test has drawn below its failure, such as a history.
@@ -66,10 +68,11 @@ const ALL: usize = usize::MAX;
 /// rest come after it.
 ///
 /// Every part has to be listed, and its limits must not decrease.
-const PRIORITIES: [(Part, usize); 36] = [
+const PRIORITIES: [(Part, usize); 37] = [
     (Part::Header, ALL),
     (Part::Stage, ALL),
     (Part::Top, ALL),
+    (Part::Rule, ALL),
     (Part::Verdict, 5),
     (Part::Suspect, ALL),
     (Part::Next, ALL),

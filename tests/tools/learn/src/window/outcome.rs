@@ -33,13 +33,14 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    /// On the whole route, a task has no `todo!` to stop at, so its tests fail until it's written.
-    /// We show them as to-dos until the learner gets there.
+    /// On the whole route, most tasks have no `todo!` to stop at, so their tests fail until they're
+    /// written. While an earlier task is still a `todo!`, we show those tests as to-dos too.
     pub(super) fn new(stage: &Stage, mut result: StageResult, built: Built) -> Outcome {
         let open_task = regressions::open_task(&result);
+        let is_at_todo = regressions::failures(&result).is_empty();
         for test in &mut result.tests {
-            let has_failed = matches!(test.verdict, Verdict::Failed | Verdict::Panicked);
-            if has_failed && !test.untried && Some(test.task_index) > open_task {
+            let is_for_later = test.may_be_unwritten && Some(test.task_index) > open_task;
+            if is_at_todo && is_for_later && regressions::found_a_bug(test) && !test.untried {
                 let task = format!("task {}", stage.tasks[test.task_index]);
                 *test = TestResult {
                     title: test.title.clone(),
@@ -176,7 +177,7 @@ impl Window<'_> {
 
     /// Returns a failure that says more than the simulated run does, unless watching that run is
     /// the point of the exercise.
-    fn failure_to_show<'o>(&self, outcome: &'o Outcome) -> Option<&'o TestResult> {
+    pub(super) fn failure_to_show<'o>(&self, outcome: &'o Outcome) -> Option<&'o TestResult> {
         let step = self.short_course_step();
         let has_obvious_version = step.is_some_and(|step| !step.obvious.is_empty());
         if has_obvious_version || self.workbook.hunt.is_some() {

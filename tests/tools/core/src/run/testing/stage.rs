@@ -1,11 +1,12 @@
 //! Runs the tests of one stage in parallel, with one worker thread per CPU.
 
-use super::{Settings, StageRunner, blank_result, test_names};
+use super::{Settings, StageRunner, blank_result, referee, test_names};
 use crate::build::cargo::{self, Built};
 use crate::workbook::manifest::{Extra, Kind, Stage, Test};
 use crate::workbook::points::Points;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab_base::error::Error;
+use lab_source::route::Route;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -73,6 +74,12 @@ impl StageRunner<'_> {
             Some(reason) => jobs.iter().map(|job| job.reject(reason)).collect(),
             None => self.run_jobs(&stage.target(), built, &jobs)?,
         };
+        let written = self.count_written_tasks(stage, &tests);
+        referee::choose_findings(self.lab, stage, written, &mut tests);
+        for test in &mut tests {
+            test.may_be_unwritten = stage.route == Route::Whole && test.task_index >= written;
+        }
+
         let is_star = |test: &mut TestResult| stage.stars.iter().any(|star| star.name == test.name);
         let mut stars: Vec<TestResult> = tests.extract_if(.., is_star).collect();
 
@@ -94,6 +101,34 @@ impl StageRunner<'_> {
             tests,
             stars,
         })
+    }
+
+    /// Returns how many of the stage's tasks can't fail just because they're still missing.
+    ///
+    /// On the guided route, that's all of them, since a missing task stops at its `todo!`. On the
+    /// whole route, we go by the last task whose tests have all passed, now or earlier.
+    fn count_written_tasks(&self, stage: &Stage, results: &[TestResult]) -> usize {
+        if stage.route == Route::Guided {
+            return stage.tasks.len();
+        }
+
+        // A `todo!` means that the learner has started over, if the tests have passed before.
+        let has_todo = results.iter().any(|test| test.verdict == Verdict::Todo);
+        let has_passed = |test: &Test| {
+            let is_pass =
+                |result: &TestResult| result.name == test.name && result.verdict == Verdict::Passed;
+            results.iter().any(is_pass)
+                || (!has_todo && self.settings.passed_before.contains(&test.name))
+        };
+        let is_written = |index: &usize| {
+            let mut own = stage
+                .tests()
+                .iter()
+                .filter(|test| test.task_index == *index);
+            own.clone().next().is_some() && own.all(has_passed)
+        };
+        let last = (0..stage.tasks.len()).rfind(is_written);
+        last.map_or(0, |index| index + 1)
     }
 
     /// Runs the extra tests of a short course step, building any program that `built` doesn't have.

@@ -1,0 +1,84 @@
+//! Asks the simulator's referee which rule a failed test's run broke first.
+//!
+//! The test runs a second time for that, so its verdict never depends on the referee.
+
+use super::{Referee, StageRunner};
+use crate::limits::Limits;
+use crate::protocol::Finding;
+use crate::run::channel::sanitize_message;
+use crate::run::evidence::TestProcess;
+use crate::run::regressions::found_a_bug;
+use crate::workbook::manifest::{Lab, Stage};
+use crate::workbook::verdict::{BrokenRule, TestResult};
+use lab_base::error::Error;
+use lab_source::route::Route;
+
+/// A test without a seed has to run again in full, which isn't worth a longer wait than this.
+const MAX_RERUN_SECONDS: f64 = 5.0;
+
+impl StageRunner<'_> {
+    /// Returns what the referee finds in the run that gave `result`.
+    pub(super) fn ask_referee(
+        &self,
+        process: &TestProcess<'_>,
+        limits: &Limits,
+        result: &TestResult,
+    ) -> Result<Vec<Finding>, Error> {
+        // In a hunt and on the short course, finding the mistake is the exercise.
+        let is_wanted = self.settings.referee == Referee::Explains
+            && self.lab.original.is_none()
+            && self.lab.lent.is_empty();
+        let is_quick = result.seed.is_some() || result.seconds <= MAX_RERUN_SECONDS;
+        if !is_wanted || !is_quick || !found_a_bug(result) {
+            return Ok(Vec::new());
+        }
+
+        let evidence = process.run(limits, self.cancel, |command| {
+            self.set_environment(command);
+            command
+                .env("LAB_REFEREE", "explain")
+                .env_remove("LAB_TRACE");
+            if let Some(seed) = result.seed {
+                command.env("LAB_SEED", seed.to_string());
+                let keys = result.kept.join(",");
+                command.env("LAB_KEEP", if keys.is_empty() { "none" } else { &keys });
+            }
+        })?;
+        // If the test passes now, the referee has watched some other run.
+        let has_failed_again = evidence.verdict().0 == result.verdict;
+        let record = evidence.record.filter(|_| has_failed_again);
+        Ok(record.map_or_default(|record| record.findings))
+    }
+}
+
+/// Gives each test the first of its findings that's about its own task or an earlier one. A later
+/// task only counts if it's `written`, because unfinished code breaks its rules all the time.
+pub(super) fn choose_findings(lab: &Lab, stage: &Stage, written: usize, tests: &mut [TestResult]) {
+    let earlier_tasks: Vec<&String> = lab
+        .stages
+        .iter()
+        .filter(|other| other.number() < stage.number())
+        .flat_map(|other| &other.tasks)
+        .collect();
+
+    for test in tests {
+        let first_within = |count: usize| {
+            let applies = |task: &&String| {
+                earlier_tasks.contains(task)
+                    || stage.tasks.iter().take(count).any(|own| own == *task)
+            };
+            test.findings.iter().find_map(|finding| {
+                Some(BrokenRule {
+                    task: finding.tasks.iter().find(applies)?.clone(),
+                    deed: sanitize_message(&finding.deed),
+                    rule: sanitize_message(&finding.rule),
+                    location: finding.location.as_deref().map(sanitize_message),
+                })
+            })
+        };
+        test.broken_rule = match stage.route {
+            Route::Guided => first_within(written),
+            Route::Whole => first_within(test.task_index + 1).or_else(|| first_within(written)),
+        };
+    }
+}
