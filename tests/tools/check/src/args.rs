@@ -46,6 +46,10 @@ pub enum Check {
         #[arg(long, value_name = "FOLDER")]
         screens: Option<PathBuf>,
     },
+    /// Each of the referee's rules names a mistake, which fails in the rule's own task
+    Referee(Targets),
+    /// The referee finds nothing in any correct solution
+    Silence(SeededTargets),
     /// Each correct variant passes
     Variants(SeededTargets),
     /// The tests catch each mutation from cargo-mutants

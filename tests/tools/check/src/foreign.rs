@@ -40,16 +40,16 @@ const UNMODIFIED_ID: &str = "right";
 /// How many of a lab's mistakes have to be caught for the check to pass.
 const MIN_CAUGHT_PERCENT: usize = 95;
 
-struct ForeignSolution {
+pub struct ForeignSolution {
     /// The name of its directory.
-    name: String,
+    pub name: String,
     /// The source files, which replace the reference's.
-    files: Sources,
+    pub files: Sources,
     mistakes: Vec<WrongSolution>,
 }
 
 /// Reads the lab's foreign solutions, sorted by name.
-fn read_all(workbook: &Workbook, lab: &Lab) -> Result<Vec<ForeignSolution>, Error> {
+pub fn read_all(workbook: &Workbook, lab: &Lab) -> Result<Vec<ForeignSolution>, Error> {
     let proofs = workbook.proofs_folder(&lab.name);
     if !proofs.is_dir() {
         return Ok(Vec::new());

@@ -2,7 +2,7 @@
 
 use crate::output::report;
 use crate::text::{read_chapter, task_in_heading};
-use crate::{diffs, foreign, generated, hunts, invariants, layout, routes, tasks};
+use crate::{diffs, foreign, generated, hunts, invariants, layout, referee, routes, tasks};
 use lab_base::error::Error;
 use lab_core::source::{backup, learner_sources};
 use lab_core::workbook::Workbook;
@@ -18,6 +18,7 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
     let mut ok = diffs::check(workbook, lab, write)?;
     ok &= generated::check(workbook, lab, write)?;
     ok &= foreign::check_diffs(workbook, lab)?;
+    ok &= referee::check_files(workbook, lab)?;
     ok &= hunts::check_files(workbook, lab)?;
     tasks::check_diffs(workbook, lab)?;
     ok &= check_points(workbook, lab);

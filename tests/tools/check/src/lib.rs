@@ -33,6 +33,7 @@ mod mutants;
 mod output;
 mod program;
 mod raw_markdown;
+mod referee;
 mod release;
 mod routes;
 mod scopes;
@@ -107,6 +108,10 @@ fn run_check(workbook: &Workbook, check: Check) -> Result<bool, Error> {
             args.seeds,
             screens.as_deref(),
         ),
+        Check::Referee(targets) => referee::check(workbook, &chosen(&targets)?),
+        Check::Silence(args) => {
+            referee::audit::check(workbook, &chosen(&args.targets)?, args.seeds)
+        }
         Check::Variants(args) => variants::check(workbook, &chosen(&args.targets)?, args.seeds),
     }
 }
