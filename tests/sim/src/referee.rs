@@ -101,6 +101,11 @@ pub(crate) fn take_findings() -> Vec<Finding> {
     FINDINGS.take()
 }
 
+/// Returns the findings so far, other than the first `count`.
+pub(crate) fn findings_after(count: usize) -> Vec<Finding> {
+    FINDINGS.with_borrow(|findings| findings.iter().skip(count).cloned().collect())
+}
+
 fn record(finding: Finding) {
     FINDINGS.with_borrow_mut(|findings| {
         if findings.iter().all(|earlier| earlier.rule != finding.rule) {

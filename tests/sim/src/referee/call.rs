@@ -7,11 +7,11 @@ use node::driver::{
     self, Deed, Effect, Files, Input, Moment, Observation, Output, Start, TimerChange,
 };
 use node::{Addr, LocalTime, Node, OpId};
-use sim_trace::protocol::Finding;
+use sim_trace::protocol::{EffectOrigin, Finding};
 use std::panic::Location;
 
 /// The line that asked for an effect. The mistake is often somewhere else.
-pub type Line = Option<&'static Location<'static>>;
+pub type Line = Option<(Deed, &'static Location<'static>)>;
 
 /// Something that a lab's pages require of a node.
 #[derive(Clone, Copy)]
@@ -65,7 +65,7 @@ pub(super) fn judge<R: Rules, N: Follows<R>>(
     let mut origins = observation.origins.clone();
     let mut take_line = |deed| {
         let index = origins.iter().position(|origin| origin.deed == deed)?;
-        Some(origins.remove(index).place)
+        Some((deed, origins.remove(index).place))
     };
 
     let mut effects = Vec::new();
@@ -104,6 +104,20 @@ pub(super) fn judge<R: Rules, N: Follows<R>>(
             panics::catch_expected(|| reboot::<N>(*at, cfg, files.clone(), op)).ok()
         },
     });
+}
+
+fn describe_origin((deed, place): (Deed, &'static Location<'static>)) -> EffectOrigin {
+    let action = match deed {
+        Deed::Send => "sent that",
+        Deed::Ret(_) => "responded",
+        Deed::Write => "wrote to the file",
+        Deed::Sync => "synced the file",
+        Deed::Timer => "changed the timer",
+    };
+    EffectOrigin {
+        action: action.into(),
+        location: line_of(place),
+    }
 }
 
 fn reboot<N: Node>(
@@ -212,7 +226,7 @@ impl<'a, R: Rules> Call<'a, R> {
             deed: format!("{} {deed}", self.me),
             rule: rule.requires.into(),
             tasks: rule.tasks.split(' ').map(String::from).collect(),
-            location: line.map(line_of),
+            effect: line.map(describe_origin),
         });
     }
 }

@@ -184,6 +184,19 @@ impl Lines {
         }
     }
 
+    /// Records which rules the current handler was the first to break.
+    pub(super) fn record_findings(&mut self) {
+        if !self.is_detailed() || self.group_start >= self.lines.len() {
+            return;
+        }
+
+        for finding in crate::referee::findings_after(self.facts.findings.len()) {
+            let kind = self.lines[self.group_start].event.k;
+            let id = self.id_at(self.group_start);
+            self.facts.findings.push((kind, id, finding));
+        }
+    }
+
     /// Abbreviates each [`OpId`] in the labels of events and faults, to match the nodes' fields.
     pub(super) fn shorten_ids(&mut self) {
         if self.is_detailed() {

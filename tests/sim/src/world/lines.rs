@@ -161,9 +161,11 @@ impl Lines {
         }
     }
 
-    /// Records the probes that the handler passed, and turns what it printed into events.
+    /// Records the probes that the handler passed and the rules that it broke, and turns what it
+    /// printed into events.
     pub(super) fn after_handler(&mut self, time: u64, node: Addr) {
         self.record_probes();
+        self.record_findings();
         let printed = std::mem::take(&mut self.printed).take(MAX_PRINTED_BYTES);
         for line in printed.lines() {
             self.push(Kind::Print, time, node).m = line.to_string();

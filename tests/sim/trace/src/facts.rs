@@ -1,6 +1,7 @@
 //! Structured data about a run, for things that the trace itself only describes in prose.
 
 use crate::format::{Event, Kind};
+use crate::protocol::Finding;
 use serde::{Deserialize, Serialize};
 
 /// Typed facts about one run. A missing field gets its default, and an unknown one is ignored.
@@ -35,6 +36,10 @@ pub struct Facts {
     /// For each handler that passed any probes, its first event and their indices in `probes`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub passed_probes: Vec<(Kind, EventId, Vec<usize>)>,
+    /// What the referee found, each with the first event of its handler. Only a detailed trace has
+    /// these, and `cargo lab` only keeps the one that it reports.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<(Kind, EventId, Finding)>,
 }
 
 impl Facts {

@@ -93,8 +93,17 @@ pub struct Finding {
     pub rule: String,
     /// The task that states the rule, on each route that has one.
     pub tasks: Vec<String>,
-    /// `file:line` of the effect that the deed is about, if there is one.
-    pub location: Option<String>,
+    /// The effect that the deed is about, if there is one.
+    pub effect: Option<EffectOrigin>,
+}
+
+/// Where a node's code asked for an effect.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct EffectOrigin {
+    /// What the node did there, such as "sent that".
+    pub action: String,
+    /// `file:line`.
+    pub location: String,
 }
 
 impl std::fmt::Display for Finding {

@@ -141,8 +141,13 @@ fn pointers(describer: Describer<'_>, findings: &[Finding], shows_times: bool) -
     }
 
     let mut shown = findings[..shown_count(findings)].to_vec();
-    // Until the first wrong step, the run is the same as one that passes.
-    shown.retain(|finding| Some(finding.step) >= describer.run.file().first_wrong_step);
+    if let Some((step, _)) = describer.run.broken_rule() {
+        // We know this step, whereas the others are guesses.
+        shown.retain(|finding| finding.step == step);
+    } else {
+        // Until the first wrong step, the run is the same as one that passes.
+        shown.retain(|finding| Some(finding.step) >= describer.run.file().first_wrong_step);
+    }
     shown.sort_by_key(|finding| finding.step);
     let layout = LineLayout::for_numbers(shown.iter().map(|finding| finding.step + 1));
     (0..shown.len())

@@ -59,6 +59,8 @@ pub struct Verdict {
     pub invariant: String,
     /// What went wrong, with node names instead of addresses.
     pub message: String,
+    /// The first rule that a step broke, and the task that states it, if the referee found one.
+    pub broken_rule: Option<String>,
     /// For each operation that the violation names, the number of the step that answered its last
     /// try or, if none did, that received it.
     pub steps: BTreeSet<usize>,
@@ -107,6 +109,13 @@ impl Verdict {
             t: violation.t,
             invariant: name_of(&violation.invariant).into(),
             message: with_names(&violation.message, &run.trace().nodes),
+            broken_rule: run.broken_rule().map(|(_, finding)| {
+                let sentence = with_names(&finding.to_string(), &run.trace().nodes);
+                format!(
+                    "{sentence} Task {} states the rule.",
+                    finding.tasks.join(" or ")
+                )
+            }),
             steps: focus
                 .operations(run)
                 .iter()

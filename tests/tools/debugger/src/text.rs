@@ -67,6 +67,7 @@ impl Story {
     fn opening_text(&self) -> String {
         let mut text = format!("{}\n", self.head.title);
         if let Some(verdict) = &self.verdict {
+            text.extend(verdict.broken_rule.iter().map(|rule| format!("{rule}\n")));
             text += &format!(
                 "BROKEN at {}: {}: {}\n",
                 format_time(verdict.t),

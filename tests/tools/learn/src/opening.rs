@@ -10,7 +10,7 @@ use lab_base::error::Error;
 use lab_base::{notes, style};
 use lab_core::build::cargo::{Built, Package};
 use lab_core::run::regressions::{MAX_EVENTS, best_failure, keep_option};
-use lab_core::run::testing::{self, Filter, Settings};
+use lab_core::run::testing::{self, Filter, Referee, Settings};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{Explanation, StageResult, TestResult, Verdict};
@@ -146,7 +146,14 @@ impl Replayer<'_> {
             return Ok(None);
         };
 
-        let file = self.record(detailed_settings(test, settings)?)?;
+        let mut settings = detailed_settings(test, settings)?;
+        if test.broken_rule.is_some() {
+            settings.referee = Referee::Explains;
+        }
+        let mut file = self.record(settings)?;
+        if let Some(file) = &mut file {
+            keep_reported_finding(file, test);
+        }
         Ok(file.filter(|file| file.trace.violation.is_some()))
     }
 
@@ -231,6 +238,18 @@ fn plain_trace(test: &TestResult, settings: &Settings) -> Result<Option<Trace>, 
     last_run::failure_in(dir, &test.name)
 }
 
+/// Removes the referee's findings from the trace of `test`, other than the one that we report.
+pub(crate) fn keep_reported_finding(file: &mut TraceFile, test: &TestResult) {
+    let findings = &mut file.trace.facts.findings;
+    let Some(reported) = &test.broken_rule else {
+        return findings.clear();
+    };
+    findings.retain(|(.., finding)| finding.rule == reported.rule);
+    for (.., finding) in findings {
+        finding.tasks = vec![reported.task.clone()];
+    }
+}
+
 /// Attaches an [`Explanation`] to the test in `result` that produced `run`.
 pub fn explain(result: &mut StageResult, run: &Run) {
     let trace = run.trace();
@@ -239,6 +258,9 @@ pub fn explain(result: &mut StageResult, run: &Run) {
         && let Some(violation) = &trace.violation
     {
         let opening = Opening::of(run);
+        if let Some(rule) = &mut test.broken_rule {
+            rule.step = run.broken_rule().map(|(step, _)| step + 1);
+        }
         test.explanation = Some(Explanation {
             verdict_lines: violation.message.lines().count(),
             look_at: style::visible(&opening.look_at_text()),

@@ -292,7 +292,8 @@ fn format_failure_details(test: &TestResult) -> String {
         return String::new();
     }
 
-    let mut text = wrap_indented(MARGIN, &broken_rule(test));
+    let rule = test.broken_rule.as_ref();
+    let mut text = wrap_indented(MARGIN, &rule.map_or_default(ToString::to_string));
     text += &wrap_indented(MARGIN, &verdict(test));
     text += &wrap_indented(MARGIN, &backtrace(test));
     if let Some(explanation) = &test.explanation {
@@ -301,13 +302,6 @@ fn format_failure_details(test: &TestResult) -> String {
     }
     text += &wrap_indented(MARGIN, &how_to_replay(test));
     text + &printed(test)
-}
-
-/// Returns the lines about the rule that the test's run broke, or an empty string.
-pub fn broken_rule(test: &TestResult) -> String {
-    test.broken_rule
-        .as_ref()
-        .map_or_default(|rule| format!("{}\n{}", rule.sentence(), rule.describe_places()))
 }
 
 /// Returns the debugger's guesses at the steps that matter, unless we know which rule was broken.

@@ -20,6 +20,7 @@ use crate::exec::process::End;
 use crate::limits::Limits;
 use crate::protocol::Record;
 use crate::run::evidence::{Evidence, TestProcess};
+use crate::run::regressions::found_a_bug;
 pub use crate::run::settings::{Filter, Referee, Settings};
 use crate::run::{channel, trace};
 use crate::workbook::manifest::{Kind, Lab, Stage, Test};
@@ -230,10 +231,14 @@ impl StageRunner<'_> {
         if verdict == Verdict::Passed {
             result.points = max;
         }
-        if let Some(record) = evidence.record {
-            let has_referee = record.has_referee;
+        if let Some(mut record) = evidence.record {
+            let is_explained =
+                record.has_referee && self.explains_failures() && found_a_bug(&result);
+            let findings = std::mem::take(&mut record.findings);
             copy_record(record, &mut result);
-            if has_referee {
+            if is_explained && self.settings.detailed {
+                result.findings = findings;
+            } else if is_explained {
                 result.findings = self.ask_referee(&process, &limits, &result)?;
             }
         } else if matches!(verdict, Verdict::Failed | Verdict::Panicked) {
@@ -299,6 +304,9 @@ impl StageRunner<'_> {
         }
         if settings.referee == Referee::Audits {
             command.env("LAB_REFEREE", "audit");
+        } else if settings.detailed && self.explains_failures() {
+            // A replay isn't graded, and its trace has to say which step broke the rule.
+            command.env("LAB_REFEREE", "explain");
         }
         if settings.count {
             command.env("LAB_COUNT", "1");

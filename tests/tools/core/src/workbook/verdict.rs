@@ -2,10 +2,11 @@
 //!
 //! The serialized fields are the format of `cargo lab grade --format json` and `.lab/results.json`.
 
-use crate::protocol::{Cost, Finding};
+use crate::protocol::{Cost, EffectOrigin, Finding};
 use crate::workbook::hint_rules::rules;
 use crate::workbook::points::Points;
 use serde::{Deserialize, Serialize};
+use std::fmt;
 
 /// How a test ended. A graded test only passes if it reports that it checked something.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -143,8 +144,11 @@ pub struct BrokenRule {
     pub rule: String,
     /// The task that states the rule on the learner's route.
     pub task: String,
-    /// The `file:line` that asked for the effect in the sentence. The mistake may be elsewhere.
-    pub location: Option<String>,
+    /// Where the code asked for the effect in `deed`. The mistake may be elsewhere.
+    pub effect: Option<EffectOrigin>,
+    /// The step's number in the replay, if we've recorded one.
+    #[serde(skip)]
+    pub step: Option<usize>,
 }
 
 impl BrokenRule {
@@ -152,16 +156,25 @@ impl BrokenRule {
         format!("{}, but {}.", self.deed, self.rule)
     }
 
-    /// Returns the sentences that say where to find the rule and the effect.
+    /// Returns the sentences that say where to find the step, the effect and the rule.
     pub fn describe_places(&self) -> String {
-        let mut text = format!("Task {} states this rule.", self.task);
-        if let Some(location) = &self.location {
+        let mut text = self
+            .step
+            .map_or_default(|step| format!("That's step {step}. "));
+        if let Some(EffectOrigin { action, location }) = &self.effect {
             let short = location
                 .split_once("/src/")
                 .map_or(&location[..], |(_, file)| file);
-            text += &format!(" That was sent or set at {short}.");
+            text += &format!("It {action} at {short}. ");
         }
-        text
+        text + &format!("Task {} states the rule.", self.task)
+    }
+}
+
+/// The sentence, and the places on a second line.
+impl fmt::Display for BrokenRule {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}\n{}", self.sentence(), self.describe_places())
     }
 }
 

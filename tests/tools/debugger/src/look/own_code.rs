@@ -1,8 +1,9 @@
 //! Makes room under "Look at" for the learner's own code.
 //!
 //! The rules follow the failure wherever it leads, which is often through code that we provide. If
-//! an experiment has found the step in which the faulty function first goes wrong, the list starts
-//! there. Otherwise we make sure that one of its steps ran a suspect.
+//! the referee has found a step that breaks a rule, or an experiment has found the step in which the
+//! faulty function first goes wrong, the list starts there. Otherwise we make sure that one of its
+//! steps ran a suspect.
 //!
 //! A step of ours that's left after that can still make way for a node that the failure names.
 
@@ -14,6 +15,10 @@ const DIFFERS: &str = "Our version differs here";
 /// Adds the learner's most important step to "Look at". `findings` must be ordered best first.
 pub(super) fn promote(case: &Case<'_>, findings: &mut Vec<Finding>) {
     let run = case.run;
+    if let Some((step, _)) = run.broken_rule() {
+        put_first(step, findings);
+        return;
+    }
     if let Some(step) = run.file().first_wrong_step {
         // The list won't show earlier steps, so they shouldn't take up its room.
         for earlier in findings.iter_mut().filter(|finding| finding.step < step) {

@@ -2,7 +2,10 @@
 //! they apply. For example, an overload isn't explained by a single wrong value.
 
 use super::Run;
+use crate::Trace;
+use crate::facts::EventId;
 use crate::format::Violation;
+use sim_trace::protocol::Finding;
 
 /// The two nodes in a violation such as "server 5 reports server 1 as dead".
 #[derive(Clone, Copy)]
@@ -16,6 +19,19 @@ pub(crate) struct Claim {
 impl Run {
     pub(crate) fn violation(&self) -> Option<&Violation> {
         self.trace().violation.as_ref()
+    }
+
+    /// Returns the step that broke one of the lab's rules, and the referee's finding about it.
+    pub fn broken_rule(&self) -> Option<(usize, &Finding)> {
+        self.violation()?;
+        let Trace { facts, events, .. } = self.trace();
+        let (kind, id, finding) = facts.findings.first()?;
+        let step = self.steps.iter().position(|step| {
+            let head = &events[step.events[0]];
+            (head.kind(), head.time()) == (*kind, id.time)
+                && EventId::of(head, events[..step.events[0]].iter()) == *id
+        })?;
+        Some((step, finding))
     }
 
     /// Returns the violation's message, or an empty string if the run passed.

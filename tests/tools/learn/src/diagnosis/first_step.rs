@@ -9,7 +9,7 @@ use crate::opening::{self, Replayer};
 use lab_base::error::Error;
 use lab_core::run::testing::Settings;
 use lab_core::run::trace::failures_dir;
-use lab_core::workbook::verdict::StageResult;
+use lab_core::workbook::verdict::{StageResult, TestResult};
 use lab_debugger::Run;
 
 /// Adds the step to `stored`, and returns the stage's result with an explanation that starts there.
@@ -21,7 +21,9 @@ pub fn find(
     faulty: &[usize],
     stored: &mut Stored,
 ) -> Result<Option<StageResult>, Error> {
-    let Some(test) = tested.result.all().find(|test| test.explanation.is_some()) else {
+    // If the referee has named a step, that one stays on the screen.
+    let needs_step = |test: &&TestResult| test.explanation.is_some() && test.broken_rule.is_none();
+    let Some(test) = tested.result.all().find(needs_step) else {
         return Ok(None);
     };
     let settings = opening::detailed_settings(

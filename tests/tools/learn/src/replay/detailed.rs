@@ -6,14 +6,14 @@
 
 use super::{NO_TRACE, replaces_shown_run};
 use crate::diagnosis::stored::{Stored, carry_marks};
-use crate::{args, last_run, own_tests};
+use crate::{args, last_run, opening, own_tests, test_run};
 use lab_base::error::Error;
 use lab_base::style::{self, Color, paint};
 use lab_core::build::cargo::Package;
 use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::regressions;
-use lab_core::run::testing::{self, Settings, Side};
+use lab_core::run::testing::{self, Referee, Settings, Side};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{TestResult, Verdict};
@@ -41,6 +41,8 @@ pub(super) fn rerun(
     let mut package = testing::package(workbook, lab, Side::Learner);
     settings.detailed = true;
     settings.locates_fault = true;
+    settings.referee = Referee::Explains;
+    settings.passed_before = test_run::passed_before(workbook, lab)?;
     // Read these before the build, so that an edit during the run shows up as an edit.
     let sources = last_run::read_sources(workbook, &lab.name);
     let mut run = |settings: &mut Settings| {
@@ -53,6 +55,9 @@ pub(super) fn rerun(
         if let Some(file) = &mut trace {
             file.trace.replay = Some(replay_info(workbook, lab, stage, &file.trace));
             file.sources.clone_from(&sources);
+            if let Some(result) = &result {
+                opening::keep_reported_finding(file, result);
+            }
         }
         Ok::<_, Error>((result, trace))
     };

@@ -87,6 +87,12 @@ fn add_advice(
         let is_long = test.events.is_some_and(|events| events > MAX_EVENTS);
         let advice = if test.replay.is_none() {
             "A simulated run failed too. Press p to see it as a diagram, or r as text."
+        } else if test
+            .broken_rule
+            .as_ref()
+            .is_some_and(|rule| rule.step.is_some())
+        {
+            "Press p to see that step in a diagram, or r to see the run as text."
         } else if is_long && test.explanation.is_none() {
             "This run is long. To see its key steps, press p (diagram) or r (text)."
         } else {

@@ -4,10 +4,9 @@
 
 use super::{Referee, StageRunner};
 use crate::limits::Limits;
-use crate::protocol::Finding;
+use crate::protocol::{EffectOrigin, Finding};
 use crate::run::channel::sanitize_message;
 use crate::run::evidence::TestProcess;
-use crate::run::regressions::found_a_bug;
 use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::verdict::{BrokenRule, TestResult};
 use lab_base::error::Error;
@@ -17,6 +16,14 @@ use lab_source::route::Route;
 const MAX_RERUN_SECONDS: f64 = 5.0;
 
 impl StageRunner<'_> {
+    /// Returns true if a failure should come with the rule that it broke.
+    pub(super) fn explains_failures(&self) -> bool {
+        // In a hunt and on the short course, finding the mistake is the exercise.
+        self.settings.referee == Referee::Explains
+            && self.lab.original.is_none()
+            && self.lab.lent.is_empty()
+    }
+
     /// Returns what the referee finds in the run that gave `result`.
     pub(super) fn ask_referee(
         &self,
@@ -24,12 +31,7 @@ impl StageRunner<'_> {
         limits: &Limits,
         result: &TestResult,
     ) -> Result<Vec<Finding>, Error> {
-        // In a hunt and on the short course, finding the mistake is the exercise.
-        let is_wanted = self.settings.referee == Referee::Explains
-            && self.lab.original.is_none()
-            && self.lab.lent.is_empty();
-        let is_quick = result.seed.is_some() || result.seconds <= MAX_RERUN_SECONDS;
-        if !is_wanted || !is_quick || !found_a_bug(result) {
+        if result.seed.is_none() && result.seconds > MAX_RERUN_SECONDS {
             return Ok(Vec::new());
         }
 
@@ -72,7 +74,11 @@ pub(super) fn choose_findings(lab: &Lab, stage: &Stage, written: usize, tests: &
                     task: finding.tasks.iter().find(applies)?.clone(),
                     deed: sanitize_message(&finding.deed),
                     rule: sanitize_message(&finding.rule),
-                    location: finding.location.as_deref().map(sanitize_message),
+                    effect: finding.effect.as_ref().map(|effect| EffectOrigin {
+                        action: sanitize_message(&effect.action),
+                        location: sanitize_message(&effect.location),
+                    }),
+                    step: None,
                 })
             })
         };

@@ -87,7 +87,7 @@ export interface Story {
     };
   };
   diagram: { arrows: Arrow[]; stops: { node: number; kind: string; from: number; to: number | null }[] };
-  verdict: { t: number; invariant: string; message: string; steps: number[] } | null;
+  verdict: { t: number; invariant: string; message: string; broken_rule: string | null; steps: number[] } | null;
   opening: {
     look_at: { number: number; text: string; place: string; location: string }[];
     faults: { step: number | null; text: string }[];

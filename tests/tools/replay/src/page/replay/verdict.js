@@ -79,12 +79,14 @@ export const verdict = (story) => {
   const isChanged = Boolean(replay?.without ?? replay?.from);
   // A scripted run has no seed, and its faults are part of the test.
   const canSwitchOff = Boolean(replay && story.verdict) && !isChanged && seed !== null;
+  const brokenRule = story.verdict?.broken_rule ?? null;
   const questions = replay?.questions ?? [];
   const askYourself = questions.length > 0 && html`<p class="rp-questions">Ask yourself: ${questions.join(' ')}</p>`;
 
   return html`<div class="rp-verdict ${resultClass(story)}" tabindex="0">
     <p class="rp-title">${fullTitle(story.head)}
       ${isChanged && html`<button type="button" data-do="back">Back to the failure</button>`}</p>
+    ${brokenRule !== null && html`<p class="rp-message"><b>${brokenRule}</b></p>`}
     <p class="rp-message">${resultMessage(story)}</p>
     ${lookAt(story.opening)}${askYourself}</div>
     ${faultList(story, canSwitchOff)}`;
