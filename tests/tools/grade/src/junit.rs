@@ -94,7 +94,8 @@ fn status(test: &TestResult, student: Option<&str>) -> TestCaseStatus {
     };
     status.set_message(format!("{}: {}", test.invariant, test.message));
 
-    let mut lines = Vec::new();
+    let rule = test.broken_rule.as_ref().map(ToString::to_string);
+    let mut lines: Vec<&str> = rule.as_deref().into_iter().collect();
     if student.is_some() {
         // Repeat the message where GitLab displays it.
         lines.push(test.message.as_str());

@@ -181,7 +181,7 @@ impl GradedTests {
             return None;
         }
 
-        let panic = "panic!(\"this function is a copy of the referee's\")";
+        let panic = "panic!(\"this function is a copy of the tests' checker\")";
         let mut names = Vec::new();
         for (path, bytes) in &mut work.files {
             if path.starts_with("src") {
@@ -190,7 +190,7 @@ impl GradedTests {
         }
         (!names.is_empty()).then(|| {
             let names = listed(&names);
-            format!("copies of the tests' referee in src earn no points: {names}")
+            format!("copies of the tests' checker in src earn no points: {names}")
         })
     }
 }

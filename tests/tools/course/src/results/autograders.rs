@@ -66,11 +66,15 @@ pub fn render_gradescope(record: &Record) -> String {
 }
 
 fn failure_text(test: &TestResult) -> String {
-    match (test.verdict, &test.replay) {
-        (Verdict::Passed, _) => String::new(),
-        (_, Some(replay)) => format!("{}\n{}\n{replay}", describe_verdict(test), test.message),
-        (_, None) => format!("{}\n{}", describe_verdict(test), test.message),
+    if test.verdict == Verdict::Passed {
+        return String::new();
     }
+
+    let mut lines = vec![describe_verdict(test).to_string()];
+    lines.extend(test.broken_rule.as_ref().map(ToString::to_string));
+    lines.push(test.message.clone());
+    lines.extend(test.replay.clone());
+    lines.join("\n")
 }
 
 /// Returns Classroom 50's `result.json`. The platform only accepts whole points, so there's an

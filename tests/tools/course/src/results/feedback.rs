@@ -189,12 +189,8 @@ fn write_failure(page: &mut String, test: &TestResult) {
         describe_verdict(test)
     );
     if let Some(rule) = &test.broken_rule {
-        let text = format!("{} {}", rule.sentence(), rule.describe_places());
-        let _ = write!(
-            page,
-            "<p>{}</p>",
-            escape(&shortened(&text, MAX_MESSAGE_CHARS))
-        );
+        let text = shortened(&rule.to_string(), MAX_MESSAGE_CHARS);
+        let _ = write!(page, "\n<p>{}</p>\n", escape(&text));
     }
     if !test.message.is_empty() {
         let message = shortened(&test.message, MAX_MESSAGE_CHARS);

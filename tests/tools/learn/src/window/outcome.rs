@@ -71,7 +71,7 @@ impl Outcome {
     }
 
     /// Returns the reason why no test ran, if the code breaks one of our rules.
-    fn broken_rule(&self) -> Option<&str> {
+    fn rejection(&self) -> Option<&str> {
         let is_rejected = |test: &&TestResult| test.untried && !test.was_skipped();
         Some(&self.result.all().find(is_rejected)?.message)
     }
@@ -100,7 +100,7 @@ impl Window<'_> {
                 Some(hunt) => texts::solved() + &texts::story_with_sources(self.workbook, hunt),
                 None => self.recap() + &self.next_steps()?,
             });
-        } else if outcome.is_built() && outcome.broken_rule().is_none() {
+        } else if outcome.is_built() && outcome.rejection().is_none() {
             self.show_open_task()?;
         }
         Ok(())
@@ -135,7 +135,7 @@ impl Window<'_> {
         layout.add_prose(Part::Top, &self.summary(outcome)?);
         layout.add_prose(Part::Hints, &self.hints(outcome));
 
-        if let Some(reason) = outcome.broken_rule() {
+        if let Some(reason) = outcome.rejection() {
             layout.add_prose(Part::Verdict, &indented(reason));
         } else if !outcome.is_built() {
             add_compile_error(layout, outcome);
