@@ -254,13 +254,30 @@ fn the_window_follows_a_switch_and_shows_the_open_tasks_failure() {
         screen.contains("A sum of nothing is zero") && !screen.contains("Two and two"),
         "{screen}"
     );
-    assert!(
-        screen.contains("1 failed") && screen.contains("2 to do"),
-        "{screen}"
-    );
+    assert!(screen.contains("3 failed (2 in later tasks)"), "{screen}");
 
     copy.edit(WHOLE, " + 7", "");
-    seat.wait_for("Next up is task 1.b");
+    seat.wait_for("The tests up to task 1.a pass. This one also needs task 1.b");
+}
+
+#[cfg(unix)]
+#[test]
+fn a_bug_in_finished_code_is_neither_a_to_do_nor_the_next_task() {
+    use crate::support::seat::{KEYS, Seat};
+    let copy = on_whole_route("route_finished");
+    copy.write(WHOLE, MINE);
+    copy.lab("test toy 1").ends_with(0);
+    copy.lab("goto toy 1").ends_with(0);
+
+    // The first mistake fails both tasks, and the second only the last one.
+    for mistake in ["mine.len() as u64 + 7", "mine.len() as u64"] {
+        copy.write(WHOLE, &MINE.replace("mine.iter().sum()", mistake));
+        let screen = Seat::of(copy.command("watch")).wait_for(KEYS);
+        assert!(screen.contains("FAILED"), "{screen}");
+        for misleading in ["to do", "later task", "also needs"] {
+            assert!(!screen.contains(misleading), "{screen}");
+        }
+    }
 }
 
 #[test]

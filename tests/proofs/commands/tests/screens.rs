@@ -5,6 +5,7 @@
 #![cfg(unix)]
 
 mod diagnosis;
+mod referee;
 mod terminal;
 
 use crate::support::Said;
