@@ -13,7 +13,7 @@ pub use files::Files;
 pub use observer::{Observation, Observer, Start};
 pub(crate) use origin::record_origin;
 pub use origin::{Deed, Origin};
-pub use probe::{probe, take_probes};
+pub use probe::{probe, take_probes, without_probes};
 
 use crate::{Addr, Ctx, LocalTime, Node, OpId, WallTime};
 use std::any::TypeId;

@@ -11,7 +11,7 @@ mod env;
 use crate::breadcrumb;
 use crate::disk::{Disk, Kept};
 use crate::panics::{self, Panic};
-use crate::referee::Referee;
+use crate::referee::{self, Mode, Referee};
 use crate::shared::Shared;
 use env::HandlerEnv;
 use node::driver::{DiskOp, Effect, FileName, Input, Moment, Origin, Output};
@@ -212,6 +212,16 @@ impl<N: Node> Machine<N> {
             self.referee
                 .step(node, at, &*self.cfg, &mut env, input, out)
         })
+    }
+
+    /// Returns a copy for the explorer. A finding in one of its branches wouldn't explain the path
+    /// that it reports, so outside of an audit, the copy has no referee.
+    pub(crate) fn clone_for_search(&self) -> Self {
+        let mut copy = self.clone();
+        if *referee::MODE != Some(Mode::Audit) {
+            copy.referee = Referee::default();
+        }
+        copy
     }
 
     /// Drains a handler's effects, and carries them out up to the `interruption`.

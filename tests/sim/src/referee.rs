@@ -16,6 +16,7 @@ mod call;
 pub use call::{Call, Line, Rule};
 
 use crate::panics;
+use crate::printed::Printed;
 use node::Node;
 use node::driver::{
     self, DiskOp, Env, FileName, Input, Moment, Observation, Observer, Origin, Output, Start,
@@ -200,8 +201,14 @@ impl<R: Rules, N: Follows<R>> Observer for Watch<R, N> {
             _ => return,
         };
 
-        // The learner's `view` can panic, and rules may not expect what a broken node does.
-        match panics::catch_expected(|| call::judge(&mut rules, &observation, cfg)) {
+        // The rules call the learner's `view` and `boot`, which mustn't look like part of this step.
+        // Those can panic too, and the rules may not expect what a broken node does.
+        let printed = Printed::from_here();
+        let judge = || panics::catch_expected(|| call::judge(&mut rules, &observation, cfg));
+        let outcome = driver::without_probes(judge);
+        printed.discard();
+
+        match outcome {
             Ok(()) => {
                 let node = observation.node;
                 *self = Watch::Following { rules, node };

@@ -41,6 +41,14 @@ pub fn take_probes() -> Vec<&'static Location<'static>> {
     PASSED.take()
 }
 
+/// Calls `run`, and forgets the probes that it passes.
+pub fn without_probes<T>(run: impl FnOnce() -> T) -> T {
+    let passed = PASSED.take();
+    let result = run();
+    PASSED.set(passed);
+    result
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

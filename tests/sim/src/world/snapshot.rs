@@ -78,7 +78,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             machines: core
                 .hosts
                 .iter()
-                .map(|host| host.machine().clone())
+                .map(|host| host.machine().clone_for_search())
                 .collect(),
             clocks: core.hosts.iter().map(|host| host.clock).collect(),
             timers: timers.collect(),
