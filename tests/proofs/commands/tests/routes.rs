@@ -278,6 +278,14 @@ fn a_bug_in_finished_code_is_neither_a_to_do_nor_the_next_task() {
             assert!(!screen.contains(misleading), "{screen}");
         }
     }
+
+    // What passed before a reset says nothing about the new code.
+    copy.lab("reset toy --yes").ends_with(0);
+    copy.write(
+        WHOLE,
+        &MINE.replace("mine.iter().sum()", "mine.len() as u64 + 7"),
+    );
+    copy.lab("test toy 1").has("3 failed (2 in later tasks)");
 }
 
 #[test]

@@ -21,10 +21,6 @@ use std::{panic, slice, thread};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// A test without a seed has to be rerun from the start, so we don't explain one that's slower than
-/// this.
-const MAX_RERUN_SECONDS: f64 = 5.0;
-
 /// Runs and reruns the tests of one stage, which have already been built.
 pub struct Replayer<'a> {
     /// The workbook, in whose `.lab` directory we write temporary traces.
@@ -101,8 +97,7 @@ impl Replayer<'_> {
 
     /// Explains the simplest failure, unless that would take too long.
     fn add_explanation(&self, result: &mut StageResult, settings: &Settings) -> Result<(), Error> {
-        let is_slow = |test: &TestResult| test.seed.is_none() && test.seconds > MAX_RERUN_SECONDS;
-        if !replayable_failure(result).is_some_and(is_slow)
+        if !replayable_failure(result).is_some_and(TestResult::is_slow_to_rerun)
             && self.is_quick(result, settings)?
             && let Some(file) = self.simplest_failure(result, settings)?
         {

@@ -143,18 +143,23 @@ impl<'w> Part<'w> {
         for path in kept {
             stages.retain(|stage| !self.lab.stages_of(path).contains(&stage.number()));
         }
-        self.set_taken(workbook, &stages, true)
+        self.update_progress(workbook, &stages, Progress::mark_taken)
     }
 
-    /// Records that the part's stages no longer contain all of our solution.
-    pub fn clear_taken(&self, workbook: &Workbook) -> Result<(), Error> {
-        self.set_taken(workbook, &self.stages(), false)
+    /// Records that the part's stages are unfinished again, and no longer have all of our solution.
+    pub fn start_over(&self, workbook: &Workbook) -> Result<(), Error> {
+        self.update_progress(workbook, &self.stages(), Progress::start_over)
     }
 
-    fn set_taken(&self, workbook: &Workbook, stages: &[&Stage], taken: bool) -> Result<(), Error> {
+    fn update_progress(
+        &self,
+        workbook: &Workbook,
+        stages: &[&Stage],
+        update: fn(&mut Progress, &str, u32),
+    ) -> Result<(), Error> {
         standing::warn(Progress::update(workbook, |progress| {
             for stage in stages {
-                progress.set_taken(&self.lab.name, stage.number(), taken);
+                update(progress, &self.lab.name, stage.number());
             }
         })?);
         Ok(())

@@ -39,7 +39,7 @@ pub fn reset(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     } else if !reset_part(workbook, &part, &skeletons, args.yes)? {
         return Ok(());
     }
-    part.clear_taken(workbook)?;
+    part.start_over(workbook)?;
 
     // The short course fills in ("lends") some of our tasks, which the reset may have removed.
     let is_lent = !part.lab.lent.is_empty();

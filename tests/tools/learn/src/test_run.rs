@@ -113,16 +113,15 @@ fn reject_ambiguous<'l>(word: &str, tests: impl Iterator<Item = &'l Test>) -> Re
     Ok(())
 }
 
-/// Returns the names of the lab's tests that have ever passed on its current route.
+/// Returns the lab's tests that have passed on its current route, since the last reset.
 pub fn passed_before(workbook: &Workbook, lab: &Lab) -> Result<BTreeSet<String>, Error> {
     let progress = standing::load(workbook)?;
-    let tests = lab
-        .stages
-        .iter()
-        .flat_map(|stage| progress.stage(&lab.name, stage.number()).tests);
-    Ok(tests
-        .filter_map(|(name, has_passed)| has_passed.then_some(name))
-        .collect())
+    let passed = |stage: &Stage| {
+        progress
+            .stage(&lab.name, stage.number())
+            .passed_since_reset()
+    };
+    Ok(lab.stages.iter().flat_map(passed).collect())
 }
 
 /// Builds and runs the selected tests, and saves the results unless [`Settings::is_partial`]. A

@@ -166,11 +166,18 @@ impl Progress {
         self.stage_mut(lab, stage.number()).keep(points, is_done);
     }
 
-    /// Records whether the stage has our solution.
-    pub fn set_taken(&mut self, lab: &str, stage: u32, taken: bool) {
-        if taken || self.has_record(lab, stage) {
-            self.stage_mut(lab, stage).taken = taken;
+    /// Records that the stage's code was reset. Its points stay.
+    pub fn start_over(&mut self, lab: &str, stage: u32) {
+        if self.has_record(lab, stage) {
+            let record = self.stage_mut(lab, stage);
+            record.discarded.extend(record.passed_since_reset());
+            record.taken = false;
         }
+    }
+
+    /// Records that the stage has our solution.
+    pub fn mark_taken(&mut self, lab: &str, stage: u32) {
+        self.stage_mut(lab, stage).taken = true;
     }
 
     pub fn take_hint(&mut self, lab: &str, stage: u32, level: u8) {

@@ -218,6 +218,13 @@ pub mod machine {
 }
 
 impl TestResult {
+    /// Returns true if running this failure again, to explain it, would keep the learner waiting. A
+    /// test without a seed has to run from the start.
+    pub fn is_slow_to_rerun(&self) -> bool {
+        const MAX_SECONDS: f64 = 5.0;
+        self.seed.is_none() && self.seconds > MAX_SECONDS
+    }
+
     /// Returns the sentence that a screen shows for the test. Commands accept it in quotes.
     pub fn display_name(&self) -> String {
         match &self.title {

@@ -13,7 +13,7 @@ use lab_core::source::learner_sources;
 use lab_core::workbook::manifest::{Lab, Stage, Test};
 use lab_core::workbook::points::Points;
 use lab_core::workbook::progress::Progress;
-use lab_core::workbook::verdict::TestResult;
+use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab_core::workbook::{bugs, standing};
 use lab_source::route::Route;
 use lab_source::skeleton::Sources;
@@ -87,21 +87,28 @@ impl Window<'_> {
     /// doesn't go looking for a mistake. Otherwise returns an empty string.
     pub(super) fn outlook(&self, task: &Task) -> String {
         match self.stage.next_green_task(&task.number) {
-            Some(next) => {
+            Some(next) if self.rule_task.is_none() => {
                 format!("  This task won't make any more tests pass yet. Task {next} will.\n")
             }
-            None => String::new(),
+            _ => String::new(),
         }
     }
 
     /// Returns a line for a `failure` whose task may not be written yet. Without it, that would look
     /// like a bug in the task that the learner has just finished.
-    pub(super) fn task_of_failure(&self, failure: &TestResult) -> String {
+    pub(super) fn task_of_failure(&self, result: &StageResult, failure: &TestResult) -> String {
         let index = failure.task_index;
-        if !failure.may_be_unwritten || index == 0 {
+        let mut earlier = result.tests.iter().filter(|test| test.task_index < index);
+        let follows_passes = index > 0 && earlier.all(|test| test.verdict == Verdict::Passed);
+        if !failure.may_be_unwritten || !follows_passes {
             return String::new();
         }
+
         let [previous, task] = [index - 1, index].map(|index| &self.stage.tasks[index]);
+        let rule = failure.broken_rule.as_ref();
+        if rule.is_some_and(|rule| rule.task != *task) {
+            return String::new();
+        }
         format!("  The tests up to task {previous} pass. This one also needs task {task}:\n")
     }
 

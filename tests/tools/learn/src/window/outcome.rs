@@ -147,7 +147,7 @@ impl Window<'_> {
             match outcome.failure() {
                 Some(replayed) => {
                     let test = self.failure_to_show(outcome).unwrap_or(replayed);
-                    layout.add_prose(Part::Top, &self.task_of_failure(test));
+                    layout.add_prose(Part::Top, &self.task_of_failure(&outcome.result, test));
                     add_failure(layout, self.lab, self.stage, test, replayed);
                     layout.add_prose(Part::Suspect, &outcome.suspect);
                     layout.add_prose(Part::Hints, &self.why_obvious_fails(test)?);

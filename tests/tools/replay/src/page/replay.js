@@ -91,6 +91,7 @@ const initialStep = (story) => {
   const isTakenOver = Boolean(story.head.replay?.from);
   if (isTakenOver) return story.verdict?.steps.at(-1);
   const pointers = story.opening.look_at;
+  if (story.verdict?.broken_rule && !story.head.replay?.without) return pointers.at(0)?.number;
   const firstOwn = pointers.find(({ place }) => place !== 'our code');
   return (story.parting ?? firstOwn ?? pointers.at(0))?.number;
 };

@@ -7,13 +7,14 @@ use crate::limits::Limits;
 use crate::protocol::{EffectOrigin, Finding};
 use crate::run::channel::sanitize_message;
 use crate::run::evidence::TestProcess;
+use crate::run::regressions::keep_option;
 use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::verdict::{BrokenRule, TestResult};
 use lab_base::error::Error;
 use lab_source::route::Route;
 
-/// A test without a seed has to run again in full, which isn't worth a longer wait than this.
-const MAX_RERUN_SECONDS: f64 = 5.0;
+/// The result is already in, so an explanation isn't worth a long wait.
+const MAX_CPU_SECONDS: u64 = 10;
 
 impl StageRunner<'_> {
     /// Returns true if a failure should come with the rule that it broke.
@@ -31,19 +32,22 @@ impl StageRunner<'_> {
         limits: &Limits,
         result: &TestResult,
     ) -> Result<Vec<Finding>, Error> {
-        if result.seed.is_none() && result.seconds > MAX_RERUN_SECONDS {
+        if result.is_slow_to_rerun() {
             return Ok(Vec::new());
         }
 
-        let evidence = process.run(limits, self.cancel, |command| {
+        let limits = Limits {
+            cpu_seconds: limits.cpu_seconds.min(MAX_CPU_SECONDS),
+            ..*limits
+        };
+        let evidence = process.run(&limits, self.cancel, |command| {
             self.set_environment(command);
             command
                 .env("LAB_REFEREE", "explain")
                 .env_remove("LAB_TRACE");
             if let Some(seed) = result.seed {
                 command.env("LAB_SEED", seed.to_string());
-                let keys = result.kept.join(",");
-                command.env("LAB_KEEP", if keys.is_empty() { "none" } else { &keys });
+                command.env("LAB_KEEP", keep_option(&result.kept));
             }
         })?;
         // If the test passes now, the referee has watched some other run.

@@ -112,13 +112,10 @@ impl StageRunner<'_> {
             return stage.tasks.len();
         }
 
-        // A `todo!` means that the learner has started over, if the tests have passed before.
-        let has_todo = results.iter().any(|test| test.verdict == Verdict::Todo);
         let has_passed = |test: &Test| {
             let is_pass =
                 |result: &TestResult| result.name == test.name && result.verdict == Verdict::Passed;
-            results.iter().any(is_pass)
-                || (!has_todo && self.settings.passed_before.contains(&test.name))
+            results.iter().any(is_pass) || self.settings.passed_before.contains(&test.name)
         };
         let is_written = |index: &usize| {
             let mut own = stage

@@ -24,6 +24,9 @@ pub struct StageProgress {
     /// The tests that have passed before, but didn't in their last run.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub red: BTreeSet<String>,
+    /// The tests that have passed before, but not since the learner started the stage over.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) discarded: BTreeSet<String>,
     /// The graded tests that passed in the best run.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     best: BTreeSet<String>,
@@ -78,6 +81,15 @@ impl StageProgress {
         }
     }
 
+    /// Returns the tests that have passed at some point since the stage was last reset.
+    pub fn passed_since_reset(&self) -> BTreeSet<String> {
+        let passed = self.tests.iter().filter(|(_, has_passed)| **has_passed);
+        let names = passed.map(|(name, _)| name.clone());
+        names
+            .filter(|name| !self.discarded.contains(name))
+            .collect()
+    }
+
     /// Returns true if the test called `name` passed the last time that it ran.
     pub fn passed_last(&self, name: &str) -> bool {
         self.tests.get(name) == Some(&true) && !self.red.contains(name)
@@ -123,6 +135,7 @@ impl StageProgress {
             Verdict::Todo if !has_ever_passed => {}
             Verdict::Passed => {
                 self.red.remove(&test.name);
+                self.discarded.remove(&test.name);
                 self.tests.insert(test.name.clone(), true);
             }
             _ if has_ever_passed => {
