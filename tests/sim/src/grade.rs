@@ -127,6 +127,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
         panics::silence();
     }
 
+    crate::referee::forget_findings();
     let mut test = Test::new(invariant, Settings::read());
     let is_required = kept::apply_pending_run(&mut test.settings) || is_required;
 

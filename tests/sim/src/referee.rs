@@ -97,9 +97,8 @@ pub(crate) fn is_appointed() -> bool {
     APPOINTED.with_borrow(|appointed| !appointed.is_empty())
 }
 
-/// Returns the findings so far, and forgets them.
-pub(crate) fn take_findings() -> Vec<Finding> {
-    FINDINGS.take()
+pub(crate) fn forget_findings() {
+    FINDINGS.take();
 }
 
 /// Returns the findings so far, other than the first `count`.

@@ -222,7 +222,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
         if *referee::MODE == Some(Mode::Explain) {
             // An earlier run of the test must have passed.
-            referee::take_findings();
+            referee::forget_findings();
             for host in &mut self.core.hosts {
                 host.machine.referee = Referee::appointed();
             }
