@@ -89,7 +89,12 @@ thread_local! {
 
 /// Makes `R` the rules for the nodes of type `N` in this thread's test.
 pub fn appoint<R: Rules, N: Follows<R>>() {
-    let create: NewWatch = || Box::new(Watch::<R, N>::Waiting);
+    let create: NewWatch = || {
+        Box::new(Watch::<R, N> {
+            last: None,
+            draws: Vec::new(),
+        })
+    };
     APPOINTED.with_borrow_mut(|appointed| appointed.insert(TypeId::of::<N>(), create));
 }
 
@@ -162,19 +167,19 @@ impl Referee {
 }
 
 #[derive(Clone)]
-enum Watch<R, N> {
-    /// We can't judge anything until the node's next boot.
-    Waiting,
-    Following {
-        rules: R,
-        node: N,
-    },
+struct Watch<R, N> {
+    /// The rules and the node after the last call. Without them, we can't judge anything until the
+    /// node's next boot.
+    last: Option<(R, N)>,
+    /// The ranges from which the current call has drawn a delay.
+    draws: Vec<Range<Duration>>,
 }
 
 /// A [`Watch`] without its type.
 trait AnyWatch: Observer + Send {
     fn node_type(&self) -> TypeId;
     fn duplicate(&self) -> Box<dyn AnyWatch>;
+    fn note_draw(&mut self, range: Range<Duration>);
 }
 
 impl<R: Rules, N: Follows<R>> AnyWatch for Watch<R, N> {
@@ -185,6 +190,10 @@ impl<R: Rules, N: Follows<R>> AnyWatch for Watch<R, N> {
     fn duplicate(&self) -> Box<dyn AnyWatch> {
         Box::new(self.clone())
     }
+
+    fn note_draw(&mut self, range: Range<Duration>) {
+        self.draws.push(range);
+    }
 }
 
 impl<R: Rules, N: Follows<R>> Observer for Watch<R, N> {
@@ -192,10 +201,11 @@ impl<R: Rules, N: Follows<R>> Observer for Watch<R, N> {
         let observation: Observation<N> =
             *observation.downcast().expect("we only ask for this type");
         let cfg = cfg.downcast_ref().expect("we only ask for this type");
+        let draws = std::mem::take(&mut self.draws);
 
-        let mut rules = match (&observation.start, std::mem::replace(self, Watch::Waiting)) {
+        let mut rules = match (&observation.start, self.last.take()) {
             (Start::Boot(_), _) => R::default(),
-            (Start::Step(before, _), Watch::Following { rules, node }) if *before == node => rules,
+            (Start::Step(before, _), Some((rules, node))) if *before == node => rules,
             // An outer node has called a handler directly, so what the rules remember is outdated.
             _ => return,
         };
@@ -203,15 +213,13 @@ impl<R: Rules, N: Follows<R>> Observer for Watch<R, N> {
         // The rules call the learner's `view` and `boot`, which mustn't look like part of this step.
         // Those can panic too, and the rules may not expect what a broken node does.
         let printed = Printed::from_here();
-        let judge = || panics::catch_expected(|| call::judge(&mut rules, &observation, cfg));
+        let judge =
+            || panics::catch_expected(|| call::judge(&mut rules, &observation, cfg, &draws));
         let outcome = driver::without_probes(judge);
         printed.discard();
 
         match outcome {
-            Ok(()) => {
-                let node = observation.node;
-                *self = Watch::Following { rules, node };
-            }
+            Ok(()) => self.last = Some((rules, observation.node)),
             Err(panic) if *MODE == Some(Mode::Audit) => {
                 panic!(
                     "the referee panicked at {:?}: {}",
@@ -273,6 +281,9 @@ impl Env for Watched<'_> {
     }
 
     fn within(&mut self, within: Range<Duration>) -> Duration {
+        for watch in &mut *self.watches {
+            watch.note_draw(within.clone());
+        }
         self.env.within(within)
     }
 

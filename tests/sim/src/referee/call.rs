@@ -8,7 +8,9 @@ use node::driver::{
 };
 use node::{Addr, LocalTime, Node, OpId};
 use sim_trace::protocol::{EffectOrigin, Finding};
+use std::ops::Range;
 use std::panic::Location;
+use std::time::Duration;
 
 /// The line that asked for an effect. The mistake is often somewhere else.
 pub type Line = Option<(Deed, &'static Location<'static>)>;
@@ -39,6 +41,8 @@ pub struct Call<'a, R: Rules> {
     pub effects: Vec<(Effect<R::Msg, R::Ret>, Line)>,
     /// The timer changes in order.
     pub timers: Vec<(&'a TimerChange<R::Timer>, Line)>,
+    /// The ranges that it passed to `set_timer_within`.
+    pub draws: &'a [Range<Duration>],
     start: Beginning<'a, R>,
     reboot: &'a Reboot<'a, R>,
 }
@@ -58,6 +62,7 @@ pub(super) fn judge<R: Rules, N: Follows<R>>(
     rules: &mut R,
     observation: &Observation<N>,
     cfg: &N::Config,
+    draws: &[Range<Duration>],
 ) {
     let Observation {
         at, node, output, ..
@@ -99,6 +104,7 @@ pub(super) fn judge<R: Rules, N: Follows<R>>(
         after: node.view(at.now),
         effects,
         timers: timers.collect(),
+        draws,
         start,
         reboot: &|files, op| {
             panics::catch_expected(|| reboot::<N>(*at, cfg, files.clone(), op)).ok()
