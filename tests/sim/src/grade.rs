@@ -205,6 +205,16 @@ impl Test {
         }
     }
 
+    /// Like [`Test::check`], but reports a failure under `invariant` instead of the test's own
+    /// invariant.
+    #[track_caller]
+    pub fn check_of(&mut self, invariant: &'static str, holds: bool, message: impl Display) {
+        if !holds {
+            self.invariant = invariant;
+        }
+        self.check(holds, message);
+    }
+
     /// Fails the test unless the two values are equal. The failure shows both of them.
     ///
     /// To label the values in a tuple, end the message with their names in parentheses, as in
