@@ -29,3 +29,14 @@ fn answer(sent: &[(Addr, Msg)]) -> Option<(Addr, Term, bool)> {
         _ => None,
     }
 }
+
+/// Checks that the last handler didn't set the election timer to a fixed time. `when` says which
+/// one that was.
+#[track_caller]
+fn expect_random_timeout(t: &mut sim::Test, server: &One, when: &str) {
+    let text = format!(
+        "{when}, S1 set its election timer without drawing a new timeout from `election_timeout`. \
+         Servers that time out together split the vote"
+    );
+    t.check(!server.has_fixed_timeout, text);
+}

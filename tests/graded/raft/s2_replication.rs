@@ -4,6 +4,7 @@
 mod cluster;
 mod first_steps;
 mod one_server;
+mod reports;
 mod runs;
 mod short_course;
 
@@ -40,5 +41,5 @@ fn up_to_figure_8(w: &mut Play) {
     w.heal_link(S2, S1);
     lead(w, S1, 4);
     beat(w, S1);
-    w.same(commands(&see(w, S2)), vec!["e2".to_string()], "S2's log after S1 has sent e2");
+    catches_up(w, commands(&see(w, S2)), vec!["e2".to_string()], "S2's log after S1 has sent e2");
 }

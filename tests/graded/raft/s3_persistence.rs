@@ -32,7 +32,8 @@ fn lead_on(w: &mut Play, server: Addr) {
             return;
         }
     }
-    w.expect(
+    w.expect_of(
+        STABLE_LEADER,
         false,
         format!("S{} didn't become the leader, even though a majority is running", server.0),
     );

@@ -8,7 +8,7 @@ use crate::support::named::grade;
 use crate::support::*;
 use dist_raft::{
     AppendResult, Appended, ClientId, Config, Conflict, Entry, Index, Known, Kv, KvOp, KvRet, Msg,
-    Op, Payload, Ret, Sessions, State, Term, Update, encode,
+    Op, Payload, Raft, Ret, Sessions, State, Term, Update, encode,
 };
 use node::Addr;
 use sim::explore::{Budget, Scope};
@@ -23,7 +23,11 @@ fn command(term: u64, client: u64, seq: u64, text: &str) -> Entry {
 
 /// S1 leads term 1 of three servers. The others have its first entry.
 fn leads_alone(stage: u32) -> Alone<Kv> {
-    let mut one = Alone::boot(S1, diskless(kv(stage, &THREE)));
+    lead_alone(Alone::boot(S1, diskless(kv(stage, &THREE))))
+}
+
+/// Makes a new S1 the leader, and has the two others acknowledge its first entry.
+fn lead_alone<N: Server>(mut one: Alone<N>) -> Alone<N> {
     one.fire(ELECTION);
     one.hear(S2, vote(1, true));
     one.ack(S2, 1);

@@ -86,11 +86,16 @@ fn texts(n: u64) -> String {
 /// Checks that all `servers` have applied the same number of entries, and that `x` is "1 2 … n ".
 #[track_caller]
 fn all_have(w: &mut Shop, servers: &[Addr], n: u64) {
-    let most = servers.iter().map(|s| shop(w, *s).applied.0).max();
+    let last = servers.iter().map(|s| see(w, *s).last_index().0).max().unwrap_or_default();
+    let most = servers.iter().map(|s| shop(w, *s).applied.0).max().unwrap_or_default();
     for server in servers {
-        let seen = (Some(shop(w, *server).applied.0), x(w, *server));
-        let wanted = (most, Some(texts(n)));
-        w.same(seen, wanted, format!("the store of {server} (applied index, value)"));
+        let applied = shop(w, *server).applied.0;
+        let seen = x(w, *server);
+        let is_stuck = applied < most || (applied < last && seen != Some(texts(n)));
+        let text =
+            format!("{server} never caught up: it has only applied {applied} of {last} entries");
+        w.expect_of(PROGRESS, !is_stuck, text);
+        w.same(seen, Some(texts(n)), format!("the value at {server}"));
     }
 }
 
@@ -106,7 +111,8 @@ fn lead_again(w: &mut Shop, server: Addr) {
         }
         stand(w, server);
     }
-    w.expect(
+    w.expect_of(
+        STABLE_LEADER,
         false,
         format!("S{} didn't become the leader, even though a majority is running", server.0),
     );

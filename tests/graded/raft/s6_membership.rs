@@ -39,16 +39,9 @@ const A_WHILE: Duration = ms(600);
 fn change(w: &mut Play, leader: Addr, change: Change) {
     let id = w.op(leader, Op::Change(change));
     beat(w, leader);
-    let answer = w.answer(id).cloned();
-    let done = matches!(answer, Some(Ret::Changed { .. }));
-    w.expect(
-        done,
-        format!(
-            "S{} leads, but it answered {change:?} with {answer}",
-            leader.0,
-            answer = shown(&answer)
-        ),
-    );
+    let answer = reply(w, leader, id, format!("{change:?}"));
+    let text = format!("{leader} should lead, but it answered {change:?} with {answer:?}");
+    w.expect_of(PROGRESS, matches!(answer, Ret::Changed { .. }), text);
 }
 
 fn refused(ret: Option<&Ret>) -> bool {

@@ -14,32 +14,34 @@ mod disk;
 mod downloads;
 mod elections;
 mod followers;
+mod images;
 mod leases;
 mod log;
+mod members;
+mod pre_votes;
+mod quorum;
 mod reads;
+mod records;
 mod replies;
 mod reports;
 mod requests;
-mod stable_leader;
 mod terms;
 mod text;
 mod timers;
 mod transfers;
+mod uploads;
 mod votes;
 
 use call::{Call, RaftCall};
-use dist_raft::{Command, Config, Index, Msg, Op, Ret, Term, Timer, View};
+use dist_raft::{Config, Msg, Op, Ret, Timer, View};
 use followers::Followers;
-use sim::internal::referee::{Rule, Rules};
-use std::collections::BTreeMap;
+use images::Images;
+use sim::internal::referee::{Line, Rule, Rules};
 
-/// Defines a rule. `tasks` has the guided route's task, if there is one, and then the whole route's.
+/// Defines a rule. `tasks` has the guided route's task, if any, and then the whole route's.
 const fn rule(tasks: &'static str, requires: &'static str) -> Rule {
     Rule { tasks, requires }
 }
-
-/// The snapshots that a server has been given since its boot, by their last index.
-type Images = BTreeMap<Index, (Term, Command)>;
 
 /// What the rules remember about one server.
 #[derive(Clone, Default)]
@@ -53,7 +55,8 @@ pub struct RaftRules {
     download: downloads::Download,
     images: Images,
     changes: changes::Changes,
-    contact: stable_leader::Contact,
+    contact: pre_votes::Contact,
+    quorum: quorum::Quorum,
     transfer: transfers::Transfer,
 }
 
@@ -65,8 +68,12 @@ impl Rules for RaftRules {
     type Ret = Ret;
     type View = View;
 
+    /// If one mistake breaks several rules, the one that's closest to it has to come first.
     fn judge(&mut self, call: &Call) {
+        self.images.note_compaction(call);
+        members::judge(call, &self.images);
         terms::judge(call);
+        self.contact.judge(call);
         votes::judge(call);
         self.ballot.judge(call);
         self.timers.judge(call);
@@ -76,19 +83,25 @@ impl Rules for RaftRules {
 
         let earlier = self.followers.clone();
         self.followers.update(call);
+        members::judge_stranger(call, &earlier);
         replies::judge(call);
-        log::judge(call, &self.watch, &self.transfer, &mut self.images);
+        log::judge(call, &self.watch, &self.transfer, &self.images);
         self.download.judge(call, &mut self.images);
-        requests::judge(call, &earlier, &self.images);
-        requests::judge_stalls(call, &self.followers);
+        uploads::judge(call, &earlier, &self.followers, &self.images);
+        requests::judge(call, &earlier, &self.followers);
         commits::judge(call, &self.followers);
         self.watch.judge(call, &self.images);
         self.disk.judge(call, &self.images);
 
         self.changes.judge(call, &self.transfer);
-        self.contact.judge(call, &self.followers);
+        self.quorum.judge(call, &self.followers);
         self.transfer.judge(call, &self.followers);
-        let has_lease = leases::judge(call, &self.followers, &self.transfer);
-        self.reads.judge(call, &earlier, &self.followers, has_lease);
+        match members::for_reads(call, &self.images) {
+            Some(memberships) => {
+                let has_lease = leases::judge(call, &self.followers, &memberships, &self.transfer);
+                self.reads.judge(call, &earlier, &self.followers, &memberships, has_lease);
+            }
+            None => self.reads = reads::Reads::default(),
+        }
     }
 }

@@ -341,5 +341,11 @@ fn each_timeout_is_drawn_from_the_whole_range() {
         for first in THREE {
             whoever_draws_the_least_leads(t, first);
         }
+
+        let mut server = one(&THREE, &[]);
+        server.fire(ELECTION);
+        server.hear(S2, vote(1, true));
+        server.hear(S3, vote(2, false));
+        expect_random_timeout(t, &server, "when it stepped down");
     });
 }

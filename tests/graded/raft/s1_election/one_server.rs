@@ -104,6 +104,7 @@ fn refusing_a_vote_does_not_change_the_election_timer() {
             let mut voter = one(&THREE, &[]);
             voter.hear(S2, request_vote(term, 0, 0));
             t.check(voter.timer_reset, "a granted vote did not restart the election timer");
+            expect_random_timeout(t, &voter, "when it granted a vote");
             let sent = voter.hear(S3, request_vote(term, 0, 0));
             let refused = Some((S3, Term(term), false));
             t.same(
@@ -230,6 +231,7 @@ fn a_candidate_counts_servers_not_replies() {
             true,
             "whether the only server of a cluster leads as soon as it starts an election",
         );
+        t.same(alone.view().leader_id, Some(S1), "the leader in the view of S1, which leads");
     });
 }
 
@@ -338,12 +340,12 @@ fn a_heartbeat_makes_its_sender_the_leader() {
             if part == "a leader" {
                 continue;
             }
-            let vote = server.view().voted_for;
+            let voted = server.view().voted_for;
             let sender = if part == "a follower" { S3 } else { S2 };
             server.hear(sender, append(1, (0, 0), Vec::new(), 0));
             let view = server.view();
             let seen = (view.role, view.current_term, view.leader_id, view.voted_for);
-            let wanted = (Role::Follower, Term(1), Some(sender), vote);
+            let wanted = (Role::Follower, Term(1), Some(sender), voted);
             t.same(
                 seen,
                 wanted,
@@ -360,8 +362,12 @@ fn a_heartbeat_makes_its_sender_the_leader() {
                      restarts"
                 ),
             );
+            let mut outvoted = server.clone();
+            outvoted.hear(S3, vote(1, true));
+            let text = format!("{part} receives a heartbeat, and then a late vote: its role");
+            t.same(outvoted.view().role, Role::Follower, text);
             let sent = server.hear(sender, request_vote(1, 0, 0));
-            let yes = vote.is_none_or(|v| v == sender);
+            let yes = voted.is_none_or(|v| v == sender);
             t.same(
                 answer(&sent),
                 Some((sender, Term(1), yes)),

@@ -70,6 +70,7 @@ fn a_second_leader_continues_the_log() {
                 );
             }
         });
+        reports::each_entry_is_reported_before_the_role(t);
     });
 }
 
@@ -91,13 +92,15 @@ fn copies_alone_do_not_commit_an_entry_from_an_earlier_term_figure_8() {
             lead(w, S3, 5);
             propose(w, S3, "e4");
             beat(w, S3);
-            w.same(
+            catches_up(
+                w,
                 commands(&see(w, S2)),
                 vec!["e3".to_string(), "e4".to_string()],
                 "S2's log at the end",
             );
-            w.same(
-                see(w, S3).commit_index,
+            commits(
+                w,
+                S3,
                 Index(2),
                 "S3's commit index after a majority has an entry from its own term",
             );
@@ -113,8 +116,9 @@ fn an_entry_from_an_earlier_term_is_committed_along_with_a_new_one() {
             up_to_figure_8(w);
             propose(w, S1, "e4");
             beat(w, S1);
-            w.same(
-                see(w, S1).commit_index,
+            commits(
+                w,
+                S1,
                 Index(2),
                 "S1's commit index after a majority has e4, an entry from S1's term",
             );
@@ -129,7 +133,7 @@ fn an_entry_from_an_earlier_term_is_committed_along_with_a_new_one() {
             lead(w, S2, 6);
             beat(w, S2);
             let wanted = vec!["e2".to_string(), "e4".to_string()];
-            w.same(commands(&see(w, S3)), wanted, "S3's log at the end");
+            catches_up(w, commands(&see(w, S3)), wanted, "S3's log at the end");
         });
     });
 }
@@ -147,11 +151,7 @@ fn a_divergent_log(w: &mut Play) {
     propose(w, S2, "d");
     propose(w, S2, "e");
     beat(w, S2);
-    w.same(
-        see(w, S2).commit_index,
-        Index(3),
-        "S2's commit index after S3 has acknowledged d and e",
-    );
+    commits(w, S2, Index(3), "S2's commit index after S3 has acknowledged d and e");
 }
 
 #[test]
@@ -175,8 +175,8 @@ fn a_heartbeat_commits_no_more_than_it_proves() {
             w.release(S2, S1);
             beat(w, S2);
             let wanted = ["a", "d", "e"].map(String::from).to_vec();
-            w.same(commands(&see(w, S1)), wanted, "S1's log at the end");
-            w.same(see(w, S1).commit_index, Index(3), "S1's commit index at the end");
+            catches_up(w, commands(&see(w, S1)), wanted, "S1's log at the end");
+            commits(w, S1, Index(3), "S1's commit index at the end");
         });
     });
 }
@@ -191,11 +191,7 @@ fn a_rejected_request_does_not_commit_anything() {
             elect(w, S3);
             propose(w, S3, "f");
             beat(w, S3);
-            w.same(
-                see(w, S3).commit_index,
-                Index(4),
-                "S3's commit index after S2 has acknowledged f",
-            );
+            commits(w, S3, Index(4), "S3's commit index after S2 has acknowledged f");
             w.hold(S3, S1);
             w.heal();
             w.fire(S3, &HEARTBEAT);
@@ -204,7 +200,7 @@ fn a_rejected_request_does_not_commit_anything() {
             w.release(S3, S1);
             beat(w, S3);
             let wanted = ["a", "d", "e", "f"].map(String::from).to_vec();
-            w.same(commands(&see(w, S1)), wanted, "S1's log at the end");
+            catches_up(w, commands(&see(w, S1)), wanted, "S1's log at the end");
         });
     });
 }
@@ -229,11 +225,7 @@ fn a_late_request_does_not_shorten_the_log() {
             w.cut_link(S1, S2);
             w.release(S2, S1);
             w.run_for(MOMENT);
-            w.same(
-                see(w, S1).commit_index,
-                Index(2),
-                "S1's commit index after S2 has acknowledged both entries",
-            );
+            commits(w, S1, Index(2), "S1's commit index after S2 has acknowledged both entries");
             w.run_for(ms(200));
             w.isolate(S1);
             w.heal_link(S2, S3);
@@ -242,7 +234,7 @@ fn a_late_request_does_not_shorten_the_log() {
             propose(w, S2, "z");
             beat(w, S2);
             let wanted = ["x", "y", "z"].map(String::from).to_vec();
-            w.same(commands(&see(w, S3)), wanted, "S3's log, now that S2 is the leader");
+            catches_up(w, commands(&see(w, S3)), wanted, "S3's log, now that S2 is the leader");
         });
     });
 }
@@ -295,7 +287,7 @@ fn a_late_request_from_an_old_leader_is_rejected() {
             w.same(see(w, S3), before, "S3's state in term 2, after a request from term 1");
             beat(w, S2);
             let wanted = ["a", "c"].map(String::from).to_vec();
-            w.same(commands(&see(w, S2)), wanted, "S2's log at the end");
+            catches_up(w, commands(&see(w, S2)), wanted, "S2's log at the end");
             all_agree(w, S2, &THREE);
         });
     });
@@ -329,8 +321,8 @@ fn a_reply_from_an_earlier_term_does_not_count() {
             propose(w, S3, "z");
             beat(w, S3);
             let z = vec!["z".to_string()];
-            w.same(commands(&see(w, S2)), z.clone(), "S2's log at the end");
-            w.same(commands(&see(w, S1)), z, "S1's log");
+            catches_up(w, commands(&see(w, S2)), z.clone(), "S2's log at the end");
+            catches_up(w, commands(&see(w, S1)), z, "S1's log");
             w.isolate(S3);
             // S1 leads again. The old answer says that S2 has two entries.
             w.cut_link(S2, S1);
@@ -379,12 +371,13 @@ fn an_old_leaders_uncommitted_entries_are_replaced() {
             );
             let wanted = ["e", "f"].map(String::from).to_vec();
             for server in FIVE {
-                w.same(commands(&see(w, server)), wanted.clone(), format!("{server}: its log"));
-                w.same(
-                    see(w, server).commit_index,
-                    Index(2),
-                    format!("{server}: its commit index"),
+                catches_up(
+                    w,
+                    commands(&see(w, server)),
+                    wanted.clone(),
+                    format!("{server}: its log"),
                 );
+                commits(w, server, Index(2), format!("{server}: its commit index"));
             }
         });
     });

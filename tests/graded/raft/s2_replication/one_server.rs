@@ -122,9 +122,18 @@ fn follower_case(
     let (result, commits) = match proven {
         Some(proven) => (AppendResult::Match(Index(proven as u64)), commit.min(proven as u64)),
         None => match answer(&sent) {
-            // Accept any conflict here. What matters is whether the leader can use it to find where
-            // the logs match.
-            Some((_, told @ AppendResult::Conflict(_))) => (told, 0),
+            // A conflict may be imprecise, as long as it isn't false.
+            Some((_, AppendResult::Conflict(conflict))) => {
+                let is_true = conflict.prev_log_index.0 == prev as u64
+                    && conflict.first_index.0 <= prev as u64
+                    && conflict.term.is_none_or(|term| log.get(prev - 1) == Some(&term.0));
+                let text = format!(
+                    "{}, and replies {conflict:?}, which doesn't describe its log at index {prev}",
+                    case()
+                );
+                t.check(is_true, text);
+                (AppendResult::Conflict(conflict), 0)
+            }
             other => {
                 let text = format!("{}: its reply is {}, not a conflict", case(), shown(&other));
                 return t.check(false, text);
@@ -139,6 +148,9 @@ fn follower_case(
         (Role::Follower, Some(S1), Term(4)),
         format!("{}: its state (role, leader, term)", case()),
     );
+    let harm = "The leader is alive even if the logs conflict, and a long repair would start an \
+         election";
+    t.check(follower.timer_reset, format!("{}, and doesn't restart its timer. {harm}", case()));
 }
 
 #[test]
@@ -212,7 +224,7 @@ fn leader_of(servers: &[Addr], log: &[u64]) -> One {
 #[test]
 fn a_leader_commits_what_a_majority_has() {
     grade("Figure 2", |t| {
-        for servers in [&THREE[..], &FIVE[..4], &FIVE[..]] {
+        for servers in [&THREE[..], &FIVE[..4], &FIVE[..], &[S1]] {
             let others = &servers[1..];
             for log in [&[][..], &[1], &[1, 2]] {
                 for news in 0..=2 {
@@ -220,7 +232,14 @@ fn a_leader_commits_what_a_majority_has() {
                     let mut leader = leader_of(servers, log);
                     let term = leader.view().current_term.0;
                     for n in 0..news {
-                        leader.ask(Op::Propose(format!("{n}").as_str().into()));
+                        let (told, _) = leader.ask(Op::Propose(format!("{n}").as_str().into()));
+                        let index = Index((log.len() + n + 1) as u64);
+                        let wanted = vec![Ret::Accepted { index, term: Term(term) }];
+                        t.same(
+                            told,
+                            wanted,
+                            format!("the replies to the command that becomes entry {index}"),
+                        );
                     }
                     for case in 0..(last + 1).pow(others.len() as u32) {
                         let reached: Vec<usize> = (0..others.len() as u32)
@@ -236,20 +255,35 @@ fn a_leader_commits_what_a_majority_has() {
                         // Only an entry of the leader's own term is committed by counting.
                         let wanted = if quorum > log.len() { quorum } else { 0 };
                         let seen = leader.view().commit_index;
+                        let rule = if wanted < quorum {
+                            "a majority only commits an entry from the leader's own term"
+                        } else {
+                            "an entry is committed once a majority has it"
+                        };
                         t.same(
                             seen,
                             Index(wanted as u64),
                             format!(
-                                "the commit index of a leader of term {term} whose log has the \
-                                 terms {log:?} and then {news} new entries; the other logs match \
-                                 up to {reached:?}"
+                                "{rule}. The leader of term {term} has the log {log:?} plus {news} \
+                                 new entries, and the others match up to {reached:?}. Its commit \
+                                 index"
                             ),
                         );
                     }
                 }
             }
         }
+        a_follower_redirects_a_command(t);
     });
+}
+
+fn a_follower_redirects_a_command(t: &mut sim::Test) {
+    let mut follower = one(S2, &THREE, &[1]);
+    follower.hear(S1, append(1, (1, 1), Vec::new(), 0));
+    let (told, _) = follower.ask(Op::Propose("new".into()));
+    let wanted = vec![Ret::NotLeader { hint: Some(S1) }];
+    t.same(told, wanted, "the replies from S2, which follows S1, to a command");
+    t.same(terms(&follower.view()), vec![1], "the log of a follower after a client's command");
 }
 
 #[test]
@@ -283,6 +317,12 @@ fn a_leader_only_counts_replies_from_its_own_term() {
             Index(0),
             "the commit index, when one of four followers has acknowledged the entry twice",
         );
+        let shown = leader.view().match_index.into_iter().find(|(server, _)| *server == S2);
+        t.same(
+            shown,
+            Some((S2, Index(3))),
+            "S2's match index in the leader's view, after its Match",
+        );
         leader.hear(S3, matched(mine, 3));
         t.same(
             leader.view().commit_index,
@@ -315,20 +355,31 @@ fn an_answer_counts_after_the_next_heartbeat(t: &mut sim::Test) {
     t.same(leader.view().commit_index, Index(3), text);
 }
 
+/// An exchange with more messages than this would never end.
+const MAX_MESSAGES: usize = 500;
+
 /// Fires `rounds` heartbeats, and after each one lets the leader and the follower exchange messages
 /// until they go quiet. Returns the messages to the follower.
 fn talk(leader: &mut One, follower: &mut One, rounds: usize) -> Vec<Msg> {
     let mut said = Vec::new();
     for _ in 0..rounds {
-        let mut sent = leader.fire(HEARTBEAT);
-        while let Some((to, msg)) = (!sent.is_empty()).then(|| sent.remove(0)) {
-            if to != S2 {
-                continue;
-            }
+        let sent = leader.fire(HEARTBEAT);
+        said.extend(exchange(leader, follower, sent));
+        if said.len() > MAX_MESSAGES {
+            break;
+        }
+    }
+    said
+}
+
+/// Delivers the messages in `sent` that are for the follower S2, and whatever follows from them.
+/// Returns the messages to the follower.
+fn exchange(leader: &mut One, follower: &mut One, mut sent: Vec<(Addr, Msg)>) -> Vec<Msg> {
+    let mut said = Vec::new();
+    while !sent.is_empty() && said.len() <= MAX_MESSAGES {
+        let (to, msg) = sent.remove(0);
+        if to == S2 {
             said.push(msg.clone());
-            if said.len() > 500 {
-                return said;
-            }
             for (_, back) in follower.hear(S1, msg) {
                 sent.extend(leader.hear(S2, back));
             }
@@ -348,7 +399,7 @@ fn a_follower_with_any_log_catches_up() {
             let mut follower = one(S2, &THREE, &log);
             let said = talk(&mut leader, &mut follower, 8).len();
             let case = format!("a leader with log {theirs:?} and a follower with log {log:?}");
-            t.check(said <= 500, format!("{case}: they never stop exchanging messages"));
+            t.check(said <= MAX_MESSAGES, format!("{case}: they never stop exchanging messages"));
             leader.ask(Op::Propose("new".into()));
             talk(&mut leader, &mut follower, 8);
             let (a, b) = (leader.view(), follower.view());
@@ -362,7 +413,33 @@ fn a_follower_with_any_log_catches_up() {
             );
         }
         a_long_log_is_sent_in_parts(t);
+        only_a_lost_message_waits_for_a_heartbeat(t);
     });
+}
+
+fn only_a_lost_message_waits_for_a_heartbeat(t: &mut sim::Test) {
+    // Each request only has room for one or two entries.
+    let initial_log = entries(1, &[1, 1, 3, 3, 3]);
+    let mut leader =
+        One::boot(S1, Config { max_bytes: 4, initial_log, ..Config::of_stage(2, THREE) });
+    let mut follower = one(S2, &THREE, &[1, 2]);
+    leader.fire(ELECTION);
+    let sent = leader.hear(S3, vote(4, true));
+    exchange(&mut leader, &mut follower, sent);
+    let text = "a reply that asks for more entries, or earlier ones, should get them right away. \
+         S2's log before the second heartbeat";
+    t.same(terms(&follower.view()), terms(&leader.view()), text);
+
+    let (_, sent) = leader.ask(Op::Propose("new".into()));
+    exchange(&mut leader, &mut follower, sent);
+    let text = "S2 has answered everything, so it should get a new entry right away. Its log";
+    t.same(terms(&follower.view()), terms(&leader.view()), text);
+
+    leader.ask(Op::Propose("lost".into()));
+    talk(&mut leader, &mut follower, 8);
+    let text =
+        "the request with the last entry was lost. S2's log after it has answered 8 heartbeats";
+    t.same(terms(&follower.view()), terms(&leader.view()), text);
 }
 
 /// A real network limits the size of a message. A leader that sends everything at once can never

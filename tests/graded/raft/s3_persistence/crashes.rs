@@ -86,7 +86,26 @@ fn a_restart_loses_nothing() {
                 }
             }
         });
+        a_boot_finds_what_was_saved(t);
     });
+}
+
+fn a_boot_finds_what_was_saved(t: &mut sim::Test) {
+    let cfg = Config { initial_log: entries(1, &[1, 1]), ..Config::of_stage(3, THREE) };
+    let mut server = One::boot(S2, cfg.clone());
+    server.hear(S1, append(2, (2, 1), entries(3, &[2]), 0));
+    server.files.0.insert("etcd".into(), b"not Raft's".to_vec().into());
+
+    let again = One::boot_from(S2, cfg, server.files.clone());
+    let text = "the log after a restart, when the server started with [1, 1] and got a third entry";
+    t.same(terms(&again.view()), vec![1, 1, 2], text);
+    let text = "the commit index after a restart, when none of the saved entries is committed";
+    t.same(again.view().commit_index, Index(0), text);
+    let text = "the server didn't sync its files when it booted, although what it has read may \
+         only be in the page cache";
+    t.check(again.syncs > 0, text);
+    let is_kept = again.files.0.get("etcd") == server.files.0.get("etcd");
+    t.check(is_kept, "the server changed a file that isn't its own when it booted");
 }
 
 #[test]
@@ -212,7 +231,7 @@ fn a_reply_waits_for_the_disk() {
             );
             w.finish_sync(S2);
             beat(w, S1);
-            w.same(see(w, S1).commit_index, Index(1), "S1's commit index after S2's disk is ready");
+            commits(w, S1, Index(1), "S1's commit index after S2's disk is ready");
         });
         // The leader's own copy doesn't count until it's on disk either, no matter what another
         // server acknowledges in the meantime.
@@ -239,22 +258,7 @@ fn a_reply_waits_for_the_disk() {
                 leader.disk_is_ready();
             }
         }
-        one_request_is_one_sync(t);
     });
-}
-
-/// Each message waits for the disk. If every entry of a long request needed its own sync, the
-/// leader might get no answer within an election timeout.
-fn one_request_is_one_sync(t: &mut sim::Test) {
-    let mut follower = One::boot(S2, Config::of_stage(3, THREE));
-    follower.hear(S1, append(1, (0, 0), Vec::new(), 0));
-    let before = follower.syncs;
-    follower.hear(S1, append(1, (0, 0), entries(1, &[1; 20]), 0));
-    let syncs = follower.syncs - before;
-    t.check(
-        syncs < 20,
-        format!("a request with 20 entries caused {syncs} syncs, but one is enough"),
-    );
 }
 
 #[test]
@@ -351,7 +355,12 @@ fn figure_8_with_crashes() {
             w.heal_link(S2, S1);
             lead(w, S1, 4);
             beat(w, S1);
-            w.same(commands(&see(w, S2)), vec!["e2".to_string()], "S2's log after S1 has sent e2");
+            catches_up(
+                w,
+                commands(&see(w, S2)),
+                vec!["e2".to_string()],
+                "S2's log after S1 has sent e2",
+            );
             w.crash(S1);
             w.heal();
             lead(w, S3, 5);
@@ -360,7 +369,7 @@ fn figure_8_with_crashes() {
             w.restart(S1);
             beat(w, S3);
             let wanted = ["e3", "e5"].map(String::from).to_vec();
-            w.same(commands(&see(w, S3)), wanted, "S3's log at the end");
+            catches_up(w, commands(&see(w, S3)), wanted, "S3's log at the end");
             all_agree(w, S3, &THREE);
         });
     });
@@ -379,9 +388,9 @@ fn committed_entries_survive_when_a_majority_crashes() {
             w.isolate(S5);
             propose(w, S1, "last");
             w.run_for(MOMENT);
-            let committed = see(w, S1).commit_index;
-            w.same(
-                committed,
+            commits(
+                w,
+                S1,
                 Index(6),
                 "S1's commit index, when four of five servers have all six entries",
             );
@@ -406,7 +415,8 @@ fn committed_entries_survive_when_a_majority_crashes() {
             beat(w, S2);
             for server in FIVE {
                 let seen = (see(w, server).commit_index, see(w, server).log.len());
-                w.same(
+                catches_up(
+                    w,
                     seen,
                     (Index(7), 7),
                     format!("the state of {server} (commit index, log length)"),

@@ -121,6 +121,8 @@ fn what_follows_a_torn_record_is_read(t: &mut sim::Test) {
                     again.notes
                 ),
             );
+            let text = format!("{case}, but the view's `dropped_bytes` is 0 after the boot");
+            t.check(again.view().dropped_bytes > 0, text);
             again.fire(ELECTION);
             again.ask(Op::Propose("new".into()));
             wanted.push("new".into());
@@ -149,7 +151,8 @@ fn a_late_confirmation_from_the_disk_does_not_count() {
             beat(w, S2);
             w.heal();
             beat(w, S2);
-            w.same(
+            catches_up(
+                w,
                 commands(&see(w, S1)),
                 vec!["z".to_string()],
                 "S1's log after S2 was the leader",

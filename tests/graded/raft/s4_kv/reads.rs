@@ -20,13 +20,27 @@ fn answered(round: u64, index: u64) -> Msg {
     Msg::Appended(m)
 }
 
+/// The configuration of a Raft without a store or a disk.
+fn config(servers: &[Addr]) -> Config {
+    diskless(kv(4, servers)).raft
+}
+
+/// S1 leads term 1 of three servers, without a store. The others have its first entry.
+fn leader() -> Alone<Raft> {
+    lead_alone(Alone::boot(S1, config(&THREE)))
+}
+
+fn read_at(index: u64) -> Option<Ret> {
+    Some(Ret::ReadAt { index: Index(index) })
+}
+
 #[test]
 fn a_read_waits_for_replies_to_a_later_round() {
     grade("G-I8 Linearizable", |t| {
-        let mut one = leads_alone(4);
-        one.ask(KvOp::Write(write(1, 1, add("x", "no quorum has this"))));
+        let mut one = leader();
+        one.ask(Op::Propose("no quorum has this".into()));
         let before = rounds(&one.fire(HEARTBEAT), S2);
-        let (read, sent) = one.ask(get("x"));
+        let (read, sent) = one.ask(Op::Read);
         t.same(
             one.answer(read),
             None,
@@ -51,25 +65,54 @@ fn a_read_waits_for_replies_to_a_later_round() {
         one.hear(S2, answered(round, 1));
         let text = "the reply to a read after S2 has answered its round, while a later write isn't \
              committed";
-        t.same(one.answer(read), value(None), text);
-        // One round confirms all the reads that arrived before it started.
-        let mut one = leads_alone(4);
-        let asked = ["first", "second", "third"].map(|which| (which, one.ask(get("x")).0));
-        let round = rounds(&one.fire(HEARTBEAT), S2).into_iter().max().unwrap_or_default();
-        one.hear(S2, answered(round, 1));
-        for (which, read) in asked {
-            let text = format!(
-                "the reply to the {which} of three reads, after a later round was answered"
-            );
-            t.same(one.answer(read), value(None), text);
-        }
+        t.same(one.answer(read), read_at(1), text);
+        t.same(
+            one.view().last_index(),
+            Index(2),
+            "the last index after a read, which needs no entry",
+        );
+        a_read_waits_for_a_commit(t);
+        a_deposed_leader_redirects_its_reads(t);
     });
+}
+
+fn a_read_waits_for_a_commit(t: &mut sim::Test) {
+    let mut one: Alone<Raft> = Alone::boot(S1, config(&THREE));
+    one.fire(ELECTION);
+    one.hear(S2, vote(1, true));
+    let (read, sent) = one.ask(Op::Read);
+    let sent = [sent, one.fire(HEARTBEAT)].concat();
+    one.hear(S2, answer_to(&sent, 1, 0));
+    let text = "a new leader doesn't know what's committed until its own entry is. Its reply to a \
+         read before then";
+    t.same(one.answer(read), None, text);
+    one.hear(S2, answer_to(&sent, 1, 1));
+    t.same(
+        one.answer(read),
+        read_at(1),
+        "the reply to that read once the leader's entry is committed",
+    );
+
+    let mut one: Alone<Raft> = Alone::boot(S1, config(&[S1]));
+    one.fire(ELECTION);
+    let (read, _) = one.ask(Op::Read);
+    one.fire(HEARTBEAT);
+    t.same(one.answer(read), read_at(1), "the reply to a read at the only server of a cluster");
+}
+
+fn a_deposed_leader_redirects_its_reads(t: &mut sim::Test) {
+    let mut one = leader();
+    let (read, _) = one.ask(Op::Read);
+    one.hear(S2, vote(2, false));
+    let text =
+        "the reply to a waiting read when S1 learns of a later term, whose leader is unknown";
+    t.same(one.answer(read), Some(Ret::NotLeader { hint: None }), text);
 }
 
 #[test]
 fn a_read_needs_replies_from_a_majority_of_the_voters() {
     grade("G-I8 Linearizable", |t| {
-        let mut one: Alone<Kv> = Alone::boot(S1, diskless(kv(4, &FIVE)));
+        let mut one: Alone<Raft> = Alone::boot(S1, config(&FIVE));
         one.fire(ELECTION);
         for voter in [S2, S3] {
             one.hear(voter, vote(1, true));
@@ -77,7 +120,7 @@ fn a_read_needs_replies_from_a_majority_of_the_voters() {
         for follower in [S2, S3, S4, S5] {
             one.ack(follower, 1);
         }
-        let (read, sent) = one.ask(get("x"));
+        let (read, sent) = one.ask(Op::Read);
         let sent = [sent, one.fire(HEARTBEAT)].concat();
         let round = rounds(&sent, S2).into_iter().max().unwrap_or_default();
         for _ in 0..3 {
@@ -91,7 +134,7 @@ fn a_read_needs_replies_from_a_majority_of_the_voters() {
         one.hear(S4, answered(round, 1));
         t.same(
             one.answer(read),
-            value(None),
+            read_at(1),
             "the reply to a read after S1, S2 and S4, out of five voters, have answered its round",
         );
         half_the_voters_confirm_no_read(t);
@@ -101,7 +144,7 @@ fn a_read_needs_replies_from_a_majority_of_the_voters() {
 /// A read needs a majority of the voters to answer its round, and exactly half isn't a majority.
 fn half_the_voters_confirm_no_read(t: &mut sim::Test) {
     for servers in [&FIVE[..2], &FIVE[..4]] {
-        let mut one: Alone<Kv> = Alone::boot(S1, diskless(kv(4, servers)));
+        let mut one: Alone<Raft> = Alone::boot(S1, config(servers));
         one.fire(ELECTION);
         for other in &servers[1..] {
             one.hear(*other, vote(1, true));
@@ -109,7 +152,7 @@ fn half_the_voters_confirm_no_read(t: &mut sim::Test) {
         for other in &servers[1..] {
             one.ack(*other, 1);
         }
-        let (read, sent) = one.ask(get("x"));
+        let (read, sent) = one.ask(Op::Read);
         let sent = [sent, one.fire(HEARTBEAT)].concat();
         let round = rounds(&sent, S2).into_iter().max().unwrap_or_default();
         for (n, server) in (1..).zip(servers) {
@@ -131,14 +174,14 @@ fn a_conflict_also_counts_as_a_reply_to_a_round() {
     grade("G-I8 Linearizable", |t| {
         // S2's log is shorter than S1's, so it rejects the request. That still shows that S1
         // reached it.
-        let mut cfg = diskless(kv(4, &THREE));
-        cfg.raft.initial_log = vec![command(1, 2, 1, "old")];
-        let mut one: Alone<Kv> = Alone::boot(S1, cfg);
+        let mut cfg = config(&THREE);
+        cfg.initial_log = vec![command(1, 2, 1, "old")];
+        let mut one: Alone<Raft> = Alone::boot(S1, cfg);
         one.fire(ELECTION);
-        let term = one.view().raft.current_term;
+        let term = one.view().current_term;
         one.hear(S3, vote(term.0, true));
         one.ack(S3, 2);
-        let (read, sent) = one.ask(get("x"));
+        let (read, sent) = one.ask(Op::Read);
         let sent = [sent, one.fire(HEARTBEAT)].concat();
         let round = rounds(&sent, S2).into_iter().max().unwrap_or_default();
         let (prev_log_index, first_index) = (Index(1), Index(1));
@@ -147,12 +190,12 @@ fn a_conflict_also_counts_as_a_reply_to_a_round() {
         one.hear(S2, Msg::Appended(Appended { term, round, result }));
         t.same(
             one.answer(read),
-            value(Some("old")),
+            read_at(2),
             "the reply to a read after S2 has answered its round with a conflict",
         );
 
-        let mut one = leads_alone(4);
-        let (read, sent) = one.ask(get("x"));
+        let mut one = leader();
+        let (read, sent) = one.ask(Op::Read);
         let sent = [sent, one.fire(HEARTBEAT)].concat();
         let round = rounds(&sent, S2).into_iter().max().unwrap_or_default();
         let Msg::Appended(mut m) = matched(1, 0) else {
@@ -176,7 +219,7 @@ fn a_conflict_also_counts_as_a_reply_to_a_round() {
         one.hear(S3, answered(round, 1));
         t.same(
             one.answer(read),
-            value(None),
+            read_at(1),
             "the reply to a read after S1 and S3, out of three voters, have answered its round",
         );
     });
@@ -201,7 +244,11 @@ fn a_new_leader_that_has_committed_nothing(w: &mut Shop) {
     w.fire(S2, &ELECTION);
     pass(w, S2, S3, |msg| !is_full(msg));
     let view = see(w, S2);
-    w.expect(view.leads(), format!("S2 has S3's vote, but it's a {:?}", view.role));
+    w.expect_of(
+        STABLE_LEADER,
+        view.leads(),
+        format!("S2 has S3's vote, but it's a {:?}", view.role),
+    );
 }
 
 #[test]
@@ -297,8 +344,8 @@ fn a_leader_that_was_replaced_does_not_answer_reads() {
             w.heal();
             beat(w, S2);
             for id in [read, more] {
-                let told = w.answer(id).cloned();
-                let refused = matches!(told, Some(KvRet::NotLeader { hint }) if hint != Some(S1));
+                let told = reply(w, S1, id, "a read that was waiting when it stepped down");
+                let refused = matches!(told, KvRet::NotLeader { hint } if hint != Some(S1));
                 w.expect(
                     refused,
                     format!(
@@ -346,7 +393,26 @@ fn a_read_does_not_join_a_round_that_has_already_started() {
             w.heal();
             reads(w, S2, Some("a b "), "a read at S2, the current leader");
         });
+        the_store_answers_every_confirmed_read(t);
     });
+}
+
+/// One round confirms all the reads that arrived before it started.
+fn the_store_answers_every_confirmed_read(t: &mut sim::Test) {
+    let mut one = leads_alone(4);
+    one.ask(KvOp::Write(write(1, 1, add("x", "no quorum has this"))));
+    let asked = ["first", "second", "third"].map(|which| (which, one.ask(get("x")).0));
+    let text = "a read has to wait for its read index. The reply to one that doesn't have it yet";
+    t.same(one.answer(asked[0].1), None, text);
+
+    let round = rounds(&one.fire(HEARTBEAT), S2).into_iter().max().unwrap_or_default();
+    one.hear(S2, answered(round, 1));
+    for (which, read) in asked {
+        let text = format!(
+            "every read whose index is applied gets the value. The reply to the {which} of three"
+        );
+        t.same(one.answer(read), value(None), text);
+    }
 }
 
 /// After a restart, the rounds are counted from the beginning. So an answer from before the restart
@@ -361,7 +427,7 @@ fn answers_from_before_a_restart_confirm_nothing(t: &mut sim::Test) {
         w.run_for(MOMENT);
         let waiting = w.waiting().into_iter();
         let old: Vec<Msg> = waiting.map(|(_, _, msg)| msg.clone()).collect();
-        w.expect(old.len() >= 12, "fewer than 12 replies from S2 are in flight");
+        w.expect_of(PROGRESS, old.len() >= 12, "fewer than 12 replies from S2 are in flight");
         w.crash(S1);
         w.restart(S1);
         elect(w, S1);
@@ -430,7 +496,11 @@ fn replies_from_an_earlier_term_do_not_confirm_a_read() {
                 w.run_for(ms(2));
             }
             let view = see(w, S1);
-            w.expect(view.leads(), format!("S1 should lead again, but it's a {:?}", view.role));
+            w.expect_of(
+                STABLE_LEADER,
+                view.leads(),
+                format!("S1 should lead again, but it's a {:?}", view.role),
+            );
             // S1 is cut off, and S3 takes over and writes. Only then do the replies from term 1
             // arrive.
             w.isolate(S1);
@@ -527,7 +597,7 @@ fn every_order_of_a_read_at(t: &mut sim::Test, reader: Addr) {
         w.cut_link(S1, S2);
         w.release(S2, S1);
         w.run_for(MOMENT);
-        w.same(see(w, S1).commit_index, Index(2), "S1's commit index, when S1 and S2 have a");
+        commits(w, S1, Index(2), "S1's commit index, when S1 and S2 have a");
         w.heal();
         w.cut_link(S2, S1);
         hold_between(w, S2, S3);
@@ -537,7 +607,8 @@ fn every_order_of_a_read_at(t: &mut sim::Test, reader: Addr) {
         w.deliver(S2, S3, is_request_vote);
         let answered = w.explore(&scope).tally.succeeded;
         // S1 is replaced, and may never answer.
-        w.expect(
+        w.expect_of(
+            PROGRESS,
             reader == S1 || answered > 0,
             "S2 leads and is connected, but it doesn't answer the read in any order of events",
         );

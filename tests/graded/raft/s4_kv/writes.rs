@@ -62,23 +62,27 @@ fn a_write_is_applied_once() {
         let mut state = State::default();
         let answer = |before: Option<&str>| KvRet::Done(before.map(String::from));
         let first = write(1, 1, add("x", "a "));
-        t.same(state.apply(first.clone()), answer(None), "the reply to the first write");
         t.same(
             state.apply(first.clone()),
             answer(None),
-            "the reply to the same write, committed again",
+            "the reply to the first write, which has the previous value",
+        );
+        t.same(
+            state.apply(first.clone()),
+            answer(None),
+            "a write that's committed again gets the same reply as the first time. That reply",
         );
         let second = write(1, 2, add("x", "b "));
         t.same(state.apply(second.clone()), answer(Some("a ")), "the reply to the second write");
         t.same(
             state.apply(second),
             answer(Some("a ")),
-            "the reply to the same write, committed again",
+            "a write that's committed again gets the same reply as the first time. That reply",
         );
         t.same(
             state.apply(first.clone()),
             KvRet::OldWrite,
-            "the reply to the first write after the second",
+            "a late copy of write 1 changes nothing once write 2 is applied. Its reply",
         );
         let second = write(1, 2, add("x", "b "));
         let twice = "the reply to the repeated second write, after a late duplicate of the first";
@@ -95,7 +99,7 @@ fn a_write_is_applied_once() {
         t.same(
             state.apply(third),
             answer(Some("a b c ")),
-            "the reply to the same write, committed again",
+            "a write that's committed again gets the same reply as the first time. That reply",
         );
         let x = state.store.get("x").map(String::as_str);
         t.same(
@@ -164,6 +168,8 @@ fn a_client_gets_the_reply_to_its_own_write() {
             Index(1),
             "the commit index of the new leader S1, once a majority has its empty entry",
         );
+        let text = "`applied` has to advance for an empty entry too. Its value after entry 1";
+        t.same(one.view().applied, Index(1), text);
         let (mine, _) = one.ask(KvOp::Write(write(1, 1, add("x", "mine "))));
         t.same(one.answer(mine), None, "the reply to a write that only one of three servers has");
         // By now S2 leads term 2, and has committed other entries in place of this write.
@@ -174,16 +180,22 @@ fn a_client_gets_the_reply_to_its_own_write() {
         t.check(
             lost,
             format!(
-                "another leader's entry was committed at the index of a client's write, and the \
-                 client was answered {told}",
+                "another leader's entry was committed at the index of a client's write, so the \
+                 client should get NotLeader, not {told}",
                 told = shown(&told)
             ),
         );
         let x = one.view().store.get("x").cloned();
-        t.same(x, Some("theirs more ".into()), "the value at S1");
-        t.check(
+        t.same(
+            x,
+            Some("theirs more ".into()),
+            "another leader's writes have to be applied too. The value at S1",
+        );
+        t.check_of(
+            PROGRESS,
             one.answer(mine).is_some(),
-            "a write was replaced, and its client never got a reply",
+            "another leader's entry replaced a write, so its client should get NotLeader, but it \
+             got no reply",
         );
         a_write_may_be_committed_by_the_next_leader(t);
     });
@@ -204,8 +216,8 @@ fn a_write_may_be_committed_by_the_next_leader(t: &mut sim::Test) {
     t.check(
         lost,
         format!(
-            "an empty entry was committed at the index of a client's write, and the client was \
-             answered {told}",
+            "an empty entry was committed at the index of a client's write, so the client \
+             should get NotLeader, not {told}",
             told = shown(&told)
         ),
     );
@@ -263,8 +275,7 @@ fn a_store_serves_its_clients() {
             let ids: Vec<_> = (1..=6).map(|n| ask(w, S1, 10 + n, 1, &format!("{n} "))).collect();
             beat(w, S1);
             for id in ids {
-                let done = matches!(w.answer(id), Some(KvRet::Done(_)));
-                w.expect(done, "a write in a batch wasn't answered with Done");
+                is_done(w, S1, id, "a write in a batch");
             }
             reads(w, S1, Some("a b 1 2 3 4 5 6 "), "a read after all writes");
             let id = w.op(S2, get("x"));
@@ -283,7 +294,12 @@ fn a_store_serves_its_clients() {
             for server in THREE {
                 let seen = (shop(w, server).applied, x(w, server));
                 let wanted = (Index(9), Some("a b 1 2 3 4 5 6 ".into()));
-                w.same(seen, wanted, format!("the store of {server} (applied index, value)"));
+                catches_up(
+                    w,
+                    seen,
+                    wanted,
+                    format!("the store of {server} (applied index, value)"),
+                );
             }
         });
     });
@@ -343,7 +359,7 @@ fn a_write_that_is_repeated_at_the_next_leader_takes_effect_once() {
             w.restart(S1);
             w.heal();
             beat(w, S2);
-            w.same(x(w, S1), Some("a b ".into()), "the value at S1");
+            catches_up(w, x(w, S1), Some("a b ".into()), "the value at S1");
         });
     });
 }
@@ -411,8 +427,8 @@ fn a_write_that_was_lost_with_its_leader_takes_effect_when_resent() {
             append_at(w, S2, 1, 2, "b ");
             w.heal();
             beat(w, S2);
-            let answer = w.answer(lost).cloned();
-            let unknown = matches!(answer, Some(KvRet::NotLeader { .. }));
+            let answer = reply(w, S1, lost, "the write of b, which it lost with its leadership");
+            let unknown = matches!(answer, KvRet::NotLeader { .. });
             let text = "S1 lost its leadership before b was committed, and the client was answered";
             w.expect(unknown, format!("{text} {}", shown(&answer)));
             lead(w, S1, 3);

@@ -42,7 +42,8 @@ fn a_server_that_lags_behind_gets_a_snapshot() {
                 beat(w, S1);
             }
             let sent = w.count_sent(S1, S3, is_snapshot);
-            w.expect(
+            w.expect_of(
+                PROGRESS,
                 sent > 0,
                 "S1 no longer has the entries that S3 needs, but it didn't send a snapshot",
             );
@@ -87,7 +88,12 @@ fn a_snapshot_contains_the_sessions() {
                 "the reply to a repeated write, after a snapshot or a restart",
             );
             let wanted = format!("once only {}", texts(8));
-            reads(w, S3, Some(&wanted), "each once");
+            reads(
+                w,
+                S3,
+                Some(&wanted),
+                "a read after a client repeated a write that's in S3's snapshot",
+            );
         });
     });
 }
@@ -332,5 +338,6 @@ fn a_half_finished_compaction_does_not_lose_entries() {
                 );
             });
         }
+        one_server::a_boot_finds_the_snapshot(t);
     });
 }

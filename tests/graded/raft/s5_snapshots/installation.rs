@@ -86,10 +86,7 @@ fn a_follower_that_was_cut_off_for_a_long_time_gets_a_snapshot() {
             let ids: Vec<_> = (1..=12).map(|n| ask(w, S1, 20 + n, 1, &format!("w{n} "))).collect();
             for id in ids {
                 settle(w, S1, id);
-                w.expect(
-                    matches!(w.answer(id), Some(KvRet::Done(_))),
-                    "S1 and S2 are a majority, but a write was not answered with Done",
-                );
+                is_done(w, S1, id, "a write that S1 and S2 could commit");
             }
             let index = see(w, S1).snapshot_index;
             w.expect(
@@ -104,7 +101,7 @@ fn a_follower_that_was_cut_off_for_a_long_time_gets_a_snapshot() {
             w.isolate(S2);
             append_at(w, S1, 1, 3, "3 ");
             beat(w, S1);
-            w.same(x(w, S3), x(w, S1), "the value at S3 after it was reconnected");
+            catches_up(w, x(w, S3), x(w, S1), "the value at S3 after it was reconnected");
         });
     });
 }
@@ -140,7 +137,7 @@ fn a_late_snapshot_does_not_roll_the_state_back() {
                 w.deliver(S1, S3, |m| same(m, &msg));
                 w.run_for(ms(2));
             }
-            w.expect(!late.is_empty(), "S1 has not sent a snapshot");
+            w.expect_of(PROGRESS, !late.is_empty(), "S1 has not sent a snapshot");
             w.cut_link(S3, S1);
             w.release(S1, S3);
             w.heal();
@@ -168,7 +165,7 @@ fn a_late_snapshot_does_not_roll_the_state_back() {
                 }
             }
             let is_held = w.waiting().iter().any(|(.., msg)| is_snapshot(msg));
-            w.expect(is_held, "S1 compacted its log, but it didn't send a snapshot");
+            w.expect_of(PROGRESS, is_held, "S1 compacted its log, but it didn't send a snapshot");
 
             // That snapshot takes 3 s. Meanwhile, S1 sends another, and S3 moves past both.
             w.delay(S1, S3, ms(3_000));
@@ -212,7 +209,7 @@ fn a_duplicate_snapshot_does_not_roll_the_state_back() {
             }
             w.release(S3, S1);
             let sent = w.count_sent(S1, S3, is_snapshot);
-            w.expect(sent > 0, "S1 compacted its log, but it didn't send a snapshot");
+            w.expect_of(PROGRESS, sent > 0, "S1 compacted its log, but it didn't send a snapshot");
             // S3 continues, and makes a later snapshot.
             fill(w, S1, 5..=10);
             beat(w, S1);
@@ -274,7 +271,7 @@ fn acknowledged_entries_after_a_matching_snapshot_stay() {
             append_at(w, leader, 2, 1, "end ");
             beat(w, leader);
             let seen = [S2, S3].map(|server| x(w, server));
-            w.same(seen[0].clone(), seen[1].clone(), "the value at S2, and at S3");
+            catches_up(w, seen[0].clone(), seen[1].clone(), "the value at S2, and at S3");
         });
     });
 }
@@ -389,5 +386,6 @@ fn servers_with_snapshots_of_different_ages_agree() {
                 all_have(w, &THREE, 9);
             });
         }
+        one_server::a_conflict_reaches_back_into_the_snapshot(t);
     });
 }

@@ -36,7 +36,11 @@ fn a_snapshot_replaces_a_prefix_of_the_log() {
             (3, 2, vec![2, 3]),
             "the log after a snapshot up to entry 3 (snapshot index, snapshot term, log terms)",
         );
-        compact(&mut one, 2);
+        t.same(
+            compact(&mut one, 2),
+            vec![Ret::Compacted],
+            "the reply to a Compact that changes nothing",
+        );
         t.same(
             shape(&one),
             (3, 2, vec![2, 3]),
@@ -72,32 +76,12 @@ fn a_snapshot_replaces_a_prefix_of_the_log() {
         let text = "the log when the server has also received the first chunk of a leader's \
              snapshot (snapshot index, snapshot term, log terms)";
         t.same(shape(&one), (2, 1, vec![2]), text);
-        // The log file must be shortened too, or it would grow forever.
-        let cfg = Config::of_stage(5, THREE);
-        let mut one = One::boot(S2, cfg.clone());
-        one.ask(Op::Watch);
-        one.hear(S1, append(3, (0, 0), entries(1, &[1, 1, 2, 2, 3]), 4));
-        compact(&mut one, 2);
-        let is_kept = one.files.0.values().any(|bytes| bytes.windows(4).any(|w| w == b"e1.1"));
-        let text = "entry 1 is in the snapshot, but its command is still in a file, so the disk \
-             would fill up";
-        t.check(!is_kept, text);
-        let again = One::boot_from(S2, cfg, one.files.clone());
-        t.same(
-            shape(&again),
-            (2, 1, vec![2, 2, 3]),
-            "the log after a restart (snapshot index, snapshot term, log terms)",
-        );
     });
 }
 
 #[test]
 fn the_term_of_the_snapshots_last_entry_is_known() {
     grade("G-I3 LogMatching", |t| {
-        let matched_to = |one: &mut One, msg| match one.hear(S1, msg).pop() {
-            Some((_, Msg::Appended(m))) => acknowledged(&Msg::Appended(m)).map(|(_, i)| i.0),
-            _ => None,
-        };
         let next = entries(4, &[3]);
         let seen = matched_to(&mut all_in_a_snapshot(t), append(3, (3, 2), next, 3));
         t.same(
@@ -120,36 +104,67 @@ fn the_term_of_the_snapshots_last_entry_is_known() {
             "the log after a request that starts with entry 1 (snapshot index, snapshot term, log \
              terms)",
         );
-        // Acknowledged entries must be on disk, no matter where the request started.
-        let cfg = Config::of_stage(5, THREE);
-        for (behind, terms) in [((3, 2), &[3][..]), ((1, 1), &[2, 2, 3])] {
-            let mut one = One::boot(S2, cfg.clone());
-            one.ask(Op::Watch);
-            one.hear(S1, append(3, (0, 0), entries(1, &[1, 2, 2]), 3));
-            compact(&mut one, 3);
-            let news = entries(behind.0 + 1, terms);
-            let seen = matched_to(&mut one, append(3, behind, news, 3));
-            let case = format!(
-                "a snapshot up to entry 3, and a request with entries after index {}",
-                behind.0
-            );
-            t.same(seen, Some(4), format!("{case}: the index that is acknowledged"));
-            let again = One::boot_from(S2, cfg.clone(), one.files.clone());
-            t.same(
-                shape(&again),
-                (3, 2, vec![3]),
-                format!(
-                    "{case}: the log after a restart (snapshot index, snapshot term, log terms)"
-                ),
-            );
-        }
-        a_conflict_reaches_back_into_the_snapshot(t);
     });
+}
+
+/// Delivers a request from S1, and returns the index that the reply acknowledges.
+fn matched_to(one: &mut One, msg: Msg) -> Option<u64> {
+    let (_, reply) = one.hear(S1, msg).pop()?;
+    acknowledged(&reply).map(|(_, index)| index.0)
+}
+
+pub fn a_boot_finds_the_snapshot(t: &mut sim::Test) {
+    // The log file must be shortened too, or it would grow forever.
+    let cfg = Config::of_stage(5, THREE);
+    let mut one = One::boot(S2, cfg.clone());
+    one.ask(Op::Watch);
+    one.hear(S1, append(3, (0, 0), entries(1, &[1, 1, 2, 2, 3]), 4));
+    compact(&mut one, 2);
+    let is_kept = one.files.0.values().any(|bytes| bytes.windows(4).any(|w| w == b"e1.1"));
+    let text = "entry 1 is in the snapshot, but its command is still in a file, so the disk \
+             would fill up";
+    t.check(!is_kept, text);
+    let mut again = One::boot_from(S2, cfg, one.files.clone());
+    t.same(
+        shape(&again),
+        (2, 1, vec![2, 2, 3]),
+        "the log after a restart (snapshot index, snapshot term, log terms)",
+    );
+    let text = "whether the entries in the snapshot count as committed after a restart";
+    t.same(again.view().commit_index.0 >= 2, true, text);
+    let wanted = Ret::Install { index: Index(2), term: Term(1), image: "image 2".into() };
+    let (told, _) = again.ask(Op::Watch);
+    let first = told.into_iter().find(|ret| !matches!(ret, Ret::Role { .. }));
+    t.same(first, Some(wanted), "the first report to a new Watch, which is behind the snapshot");
+    let text = "the term after a compaction and a restart";
+    t.same(again.view().current_term, Term(3), text);
+
+    // Acknowledged entries must be on disk, no matter where the request started.
+    let cfg = Config::of_stage(5, THREE);
+    for (behind, terms) in [((3, 2), &[3][..]), ((1, 1), &[2, 2, 3])] {
+        let mut one = One::boot(S2, cfg.clone());
+        one.ask(Op::Watch);
+        one.hear(S1, append(3, (0, 0), entries(1, &[1, 2, 2]), 3));
+        compact(&mut one, 3);
+        let news = entries(behind.0 + 1, terms);
+        let seen = matched_to(&mut one, append(3, behind, news, 3));
+        let case = format!(
+            "a snapshot up to entry 3, and a request with entries after index {}",
+            behind.0
+        );
+        t.same(seen, Some(4), format!("{case}: the index that is acknowledged"));
+        let again = One::boot_from(S2, cfg.clone(), one.files.clone());
+        t.same(
+            shape(&again),
+            (3, 2, vec![3]),
+            format!("{case}: the log after a restart (snapshot index, snapshot term, log terms)"),
+        );
+    }
 }
 
 /// S3 has entries of term 1. The other servers have later entries at these indexes, and they are in
 /// the leader's snapshot.
-fn a_conflict_reaches_back_into_the_snapshot(t: &mut sim::Test) {
+pub fn a_conflict_reaches_back_into_the_snapshot(t: &mut sim::Test) {
     let mut leader = server(S1);
     leader.hear(S2, append(3, (0, 0), entries(1, &[1, 1, 2, 2, 3]), 4));
     compact(&mut leader, 4);
@@ -157,15 +172,29 @@ fn a_conflict_reaches_back_into_the_snapshot(t: &mut sim::Test) {
     let mut sent = leader.hear(S2, vote(4, true));
     let mut follower = server(S3);
     follower.hear(S2, append(1, (0, 0), entries(1, &[1; 5]), 2));
+    let mut has_started = false;
     for _ in 0..100 {
         if sent.is_empty() {
+            let is_sending = has_started && follower.view().snapshot_index.0 == 0;
+            let text = "S3 replied Received, and S1 waited for a heartbeat instead of \
+                 sending the next chunk";
+            t.check_of(PROGRESS, !is_sending, text);
             sent = leader.fire(HEARTBEAT);
             continue;
         }
         let (to, msg) = sent.remove(0);
         if to == S3 {
+            has_started |= is_snapshot(&msg);
             for (_, back) in follower.hear(S1, msg) {
+                let confirmed = acknowledged(&back);
                 sent.extend(leader.hear(S3, back));
+                let shown = leader.view().match_index.into_iter().find(|(server, _)| *server == S3);
+                let text = "Installed counts as a Match, but it didn't raise S3's match index";
+                t.check(
+                    confirmed
+                        .is_none_or(|(_, index)| shown.is_some_and(|(_, has)| has.0 >= index.0)),
+                    text,
+                );
             }
         }
     }
@@ -292,7 +321,32 @@ fn chunks_arrive_in_any_order() {
             (7, 2, vec![]),
             "the log after this duplicate (snapshot index, snapshot term, log terms)",
         );
+        a_chunk_is_a_request_from_the_leader(t);
     });
+}
+
+fn a_chunk_is_a_request_from_the_leader(t: &mut sim::Test) {
+    let cfg = Config::of_stage(5, THREE);
+    let mut one = One::boot(S2, cfg.clone());
+    one.ask(Op::Watch);
+    let reply = taken(one.hear(S1, piece((7, 2), 0, "abcd", false)));
+    let seen = reply.map(|reply| (reply.round, reply.last_included_index));
+    t.same(seen, Some((1, Index(7))), "what the reply to a chunk repeats (round, last index)");
+    t.same(one.view().leader_id, Some(S1), "S2's leader after a chunk from S1");
+    let text =
+        "a chunk didn't restart the election timer, so a long transfer would start an election";
+    t.check(one.timer_reset, text);
+
+    let syncs = one.syncs;
+    says(&mut one, piece((7, 2), 4, "ef", true));
+    let install = one.told().into_iter().find(|ret| matches!(ret, Ret::Install { .. }));
+    let wanted = Ret::Install { index: Index(7), term: Term(2), image: "abcdef".into() };
+    t.same(install, Some(wanted), "the report to the state machine after the last chunk");
+    t.check(one.syncs > syncs, "S2 replied Installed without syncing the snapshot");
+    let again = One::boot_from(S2, cfg, one.files.clone());
+    let text = "the log after a leader's snapshot and a restart (snapshot index, snapshot \
+         term, log terms)";
+    t.same(shape(&again), (7, 2, vec![]), text);
 }
 
 #[test]

@@ -87,17 +87,17 @@ fn a_change_only_starts_when_it_is_allowed_to() {
             false,
             "whether S3 is still a member after its removal has started",
         );
-        a_change_waits_for_the_entries_before_it(t);
         no_change_is_too_small_to_wait(t);
         a_change_is_about_one_server(t);
     });
 }
 
 /// Checks which entries are committed around a change, and when the change gets its response.
-fn a_change_waits_for_the_entries_before_it(t: &mut sim::Test) {
+pub fn a_change_waits_for_the_entries_before_it(t: &mut sim::Test) {
+    let new_leader = || leader_with(Config { lease: false, ..Config::of_stage(6, THREE) }, &THREE);
     let add = Change::AddVoter(S4);
     // The new majority may have fewer entries than the old one.
-    let mut one = leader(&THREE);
+    let mut one = new_leader();
     one.ack(S2, 1);
     one.ask(Op::Propose("a".into()));
     one.ack(S2, 2);
@@ -106,7 +106,7 @@ fn a_change_waits_for_the_entries_before_it(t: &mut sim::Test) {
     let text = "the commit index, when only S1 and S3 are left, and S3 has only the first entry";
     t.same(one.view().commit_index, Index(2), text);
     // The entries before the change are committed first, which doesn't finish the change.
-    let mut one = leader(&THREE);
+    let mut one = new_leader();
     one.ack(S2, 1);
     one.ask(Op::Propose("a".into()));
     let (begun, _) = one.ask(Op::Change(add));
@@ -124,6 +124,15 @@ fn a_change_waits_for_the_entries_before_it(t: &mut sim::Test) {
     }
     let done = matches!(one.answer(begun), Some(Ret::Changed { index: Index(3), .. }));
     t.same(done, true, "whether a change is answered with Changed, after its entry is committed");
+
+    let (waiting, _) = one.ask(Op::Change(Change::Remove(S4)));
+    let text = "the removed servers after a change that removes S4";
+    t.same(one.view().membership.removed, [S4].into(), text);
+    one.hear(S2, matched(2, 0));
+    let text =
+        "the reply to a waiting change when S1 learns of a later term, whose leader is unknown";
+    t.same(one.answer(waiting), Some(Ret::NotLeader { hint: None }), text);
+
     let mut one: Alone<Raft> =
         Alone::boot(S2, Config { durable: false, ..Config::of_stage(6, THREE) });
     one.hear(S1, append(3, (0, 0), entries(1, &[3]), 1));
@@ -323,18 +332,6 @@ fn a_learner_is_promoted_when_it_has_caught_up() {
         let now = one.view().membership;
         t.same(now.voters.contains(&S4), true, "whether the learner is a voter after AddVoter");
         t.same(now.learners.is_empty(), true, "whether no learner is left after AddVoter");
-        // A learner doesn't start an election on a timeout.
-        let mut one = leaderless(learner());
-        t.same(
-            one.view().membership.learners.contains(&S4),
-            true,
-            "whether S4 knows that it is a learner",
-        );
-        t.same(
-            one.fire(ELECTION),
-            Vec::new(),
-            "the messages that a learner sends when its election timer fires",
-        );
         nine_tenths_of_a_short_log(t);
     });
 }

@@ -11,14 +11,15 @@ fn a_server_is_added_and_another_leaves() {
             beat(w, S1);
             change(w, S1, Change::AddLearner(S4));
             beat(w, S1);
-            w.same(see(w, S4).commit_index, Index(3), "the commit index of the learner S4");
+            commits(w, S4, Index(3), "the commit index of the learner S4");
             change(w, S1, Change::Promote(S4));
             change(w, S1, Change::Remove(S2));
             propose(w, S1, "b");
             beat(w, S1);
             for server in [S1, S3, S4] {
                 let seen = (voters(w, server), see(w, server).commit_index);
-                w.same(
+                catches_up(
+                    w,
                     seen,
                     (vec![S1, S3, S4], Index(6)),
                     format!("the state of {server} (voters, commit index)"),
@@ -48,11 +49,7 @@ fn a_learner_does_not_count_toward_a_commit() {
             );
             w.heal();
             beat(w, S1);
-            w.same(
-                see(w, S1).commit_index,
-                before.next(),
-                "the commit index, when the voters have the entry",
-            );
+            commits(w, S1, before.next(), "the commit index, when the voters have the entry");
         });
         latest::a_learner_commits_nothing(t);
         latest::a_learner_confirms_no_read(t);
@@ -86,7 +83,11 @@ fn a_change_that_nobody_has_heard_of(w: &mut Play) {
         w.deliver(other, S3, is_granted);
     }
     w.run_for(ms(2));
-    w.expect(see(w, S3).leads(), "S3 has votes from S2 and S4, but isn't the leader");
+    w.expect_of(
+        STABLE_LEADER,
+        see(w, S3).leads(),
+        "S3 has votes from S2 and S4, but isn't the leader",
+    );
 }
 
 #[test]
@@ -280,7 +281,8 @@ fn a_leader_that_leaves_does_not_count_itself() {
                 heal_between(w, S3, other);
             }
             lead_or_not(w, S3);
-            w.expect(
+            w.expect_of(
+                STABLE_LEADER,
                 see(w, S3).leads(),
                 "S3 and S4 are a majority of the three voters, but S3 does not lead",
             );
@@ -293,6 +295,7 @@ fn a_leader_that_leaves_does_not_count_itself() {
             }
         });
         latest::a_voter_that_leaves_may_stand(t);
+        latest::a_learner_does_not_stand(t);
         latest::a_leader_commits_nothing_alone(t);
     });
 }
@@ -306,8 +309,8 @@ fn a_removed_leader_steps_down() {
             beat(w, S1);
             let id = w.op(S1, Op::Change(Change::Remove(S1)));
             beat(w, S1);
-            let answer = w.answer(id).cloned();
-            let done = matches!(answer, Some(Ret::Changed { .. }));
+            let answer = reply(w, S1, id, "its own removal");
+            let done = matches!(answer, Ret::Changed { .. });
             w.expect(
                 done,
                 format!(
@@ -391,7 +394,8 @@ fn a_new_server_gets_the_members_with_the_snapshot() {
             change(w, S1, Change::Remove(S3));
             propose(w, S1, "a");
             beat(w, S1);
-            w.expect(
+            w.expect_of(
+                PROGRESS,
                 !w.answers(watch).is_empty(),
                 "S1 hasn't reported anything to its state machine",
             );
@@ -403,7 +407,8 @@ fn a_new_server_gets_the_members_with_the_snapshot() {
             for _ in 0..4 {
                 beat(w, S1);
             }
-            w.same(
+            catches_up(
+                w,
                 voters(w, S4),
                 vec![S1, S2, S4],
                 "the voters according to S4's log, after it got a snapshot",
@@ -419,12 +424,15 @@ fn a_new_server_gets_the_members_with_the_snapshot() {
             lead_or_not(w, S4);
             propose(w, S4, "b");
             beat(w, S4);
-            w.same(
-                see(w, S1).commit_index,
+            commits(
+                w,
+                S1,
                 see(w, S4).last_index(),
                 "S1's commit index when S1 and S4, out of three voters, have all entries",
             );
         });
         snapshots::labels_follow_the_changes(t);
+        latest::a_snapshot_needs_its_members(t);
+        change_rules::a_change_waits_for_the_entries_before_it(t);
     });
 }

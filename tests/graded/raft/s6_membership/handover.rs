@@ -20,7 +20,7 @@ fn a_leader_hands_over_its_leadership() {
             w.same(w.answer(id).cloned(), Some(Ret::Transferred), "the reply to the transfer");
             propose(w, S2, "b");
             beat(w, S2);
-            w.same(see(w, S3).commit_index, Index(4), "S3's commit index");
+            commits(w, S3, Index(4), "S3's commit index");
         });
     });
 }
@@ -79,11 +79,7 @@ fn a_transfer_that_takes_too_long_is_abandoned() {
             );
             propose(w, S1, "a");
             beat(w, S1);
-            w.same(
-                see(w, S3).commit_index,
-                Index(2),
-                "S3's commit index after S1 has given up on the transfer",
-            );
+            commits(w, S3, Index(2), "S3's commit index after S1 has given up on the transfer");
             let other = w.op(S1, Op::Transfer(S3));
             w.run_for(MOMENT);
             beat(w, S1);

@@ -53,6 +53,12 @@ fn a_lease_alone_is_not_enough_for_a_read() {
         one.wait(ms(125));
         let (read, _) = one.ask(Op::Read);
         t.same(one.answer(read), None, "the first reply to a read after the lease has expired");
+
+        let mut one = leader_with(Config { lease: false, ..Config::of_stage(6, THREE) }, &THREE);
+        let sent = one.fire(HEARTBEAT);
+        one.hear(S2, answer_to(&sent, 1, 1));
+        let text = "whether S1 answers a read without a round, when `lease` isn't set";
+        t.same(has_lease(&mut one), false, text);
     });
 }
 
@@ -109,12 +115,12 @@ fn three_stores() -> Scenario<Kv> {
 #[track_caller]
 fn s1_leads(w: &mut Shop, limit: Duration) {
     let led = w.run_until(limit, |w| see(w, S1).leads());
-    w.expect(led, "S1 didn't become the leader");
+    w.expect_of(STABLE_LEADER, led, "S1 didn't become the leader");
     let id = ask(w, S1, 1, 1, "a ");
     w.run_until(limit, |w| w.answer(id).is_some());
     w.same(w.answer(id).cloned(), done(None), "the reply to the first write");
     let is_shown = w.run_until(ms(3_000), |w| see(w, S1).lease_until.is_some());
-    w.expect(is_shown, "a majority answers S1, but its view shows no lease");
+    w.expect_of(PROGRESS, is_shown, "a majority answers S1, but its view shows no lease");
 }
 
 /// S2 becomes the leader and commits a write of `b`. Reads are sent to S1 all the time. The history
@@ -145,14 +151,11 @@ fn reads_under_a_lease() {
             for seq in 2..12 {
                 let id = w.op(S1, get("x"));
                 w.run_for(ms(100));
-                let read = matches!(w.answer(id), Some(KvRet::Value(Some(_))));
+                let read = matches!(reply(w, S1, id, "a read"), KvRet::Value(Some(_)));
                 w.expect(read, "S1 has a lease, but a read was not answered with a value");
                 let id = ask(w, S1, 1, seq, &format!("{seq} "));
                 w.run_for(ms(30));
-                w.expect(
-                    matches!(w.answer(id), Some(KvRet::Done(_))),
-                    "S1 leads, but a write was not answered with Done",
-                );
+                is_done(w, S1, id, "a write");
             }
         });
     });
@@ -304,7 +307,11 @@ fn a_lease_does_not_come_back_after_a_transfer() {
             w.run_for(ms(3));
             w.op(S1, KvOp::Transfer(S2));
             w.run_until(ms(30), |w| see(w, S2).leads());
-            w.expect(see(w, S2).leads(), "S2 has received TimeoutNow, but does not lead");
+            w.expect_of(
+                STABLE_LEADER,
+                see(w, S2).leads(),
+                "S2 has received TimeoutNow, but does not lead",
+            );
             let b = ask(w, S2, 2, 1, "b ");
             w.run_for(ms(6));
             w.same(w.answer(b).cloned(), done(Some("a ")), "the new leader S2's reply to a write");
@@ -344,7 +351,8 @@ fn a_voter_that_is_sent_a_snapshot_keeps_to_its_leader(t: &mut sim::Test) {
         }
         w.heal();
         let begun = w.run_until(ms(200), |w| w.count_sent(S1, S2, is_piece) > 0);
-        w.expect(
+        w.expect_of(
+            PROGRESS,
             begun,
             "S1 no longer has the entries that S2 needs, but it has not sent a snapshot",
         );
@@ -368,7 +376,8 @@ fn a_voter_that_is_sent_a_snapshot_keeps_to_its_leader(t: &mut sim::Test) {
             }
         }
         let told = written.and_then(|id| w.answer(id).cloned());
-        w.expect(
+        w.expect_of(
+            PROGRESS,
             matches!(told, Some(KvRet::Done(_))),
             format!(
                 "S3 should become the leader and accept a write, but it answered {told}",
@@ -451,7 +460,11 @@ fn a_leader_that_was_paused_has_no_lease() {
                     _ => w.pause_at_effect(S1, 1),
                 }
                 w.run_for(ms(1_000));
-                w.expect(see(w, S2).leads(), "S1 was paused for 1 s, but S2 isn't the leader");
+                w.expect_of(
+                    STABLE_LEADER,
+                    see(w, S2).leads(),
+                    "S1 was paused for 1 s, but S2 isn't the leader",
+                );
                 let b = ask(w, S2, 2, 1, "b ");
                 w.run_for(ms(20));
                 w.same(

@@ -310,7 +310,22 @@ fn a_server_with_a_working_leader_does_not_vote_for_anyone_else() {
         );
         t.same(one.view().role, Role::Follower, "S2's role after a heartbeat from S1");
         a_leaders_wish_is_no_vote(t);
+        only_a_restart_counts_as_hearing_a_leader(t);
     });
+}
+
+fn only_a_restart_counts_as_hearing_a_leader(t: &mut sim::Test) {
+    let cfg = Config::of_stage(6, THREE);
+    let mut one = One::boot(S2, cfg.clone());
+    let text =
+        "a brand-new server has never heard a leader. Its reply to a pre-vote (granted, term)";
+    t.same(said(one.hear(S3, pre_vote(1, (0, 0)))), Some((true, 1)), text);
+
+    one.hear(S1, append(3, (0, 0), Vec::new(), 0));
+    let mut again = One::boot_from(S2, cfg, one.files);
+    let text = "a server that has just restarted may have heard a leader right before. Its reply \
+         to a pre-vote (granted, term)";
+    t.same(said(again.hear(S3, pre_vote(4, (0, 0)))), Some((false, 3)), text);
 }
 
 /// If a leader asked for the election, a voter ignores its recent heartbeat, but all the other
@@ -419,5 +434,38 @@ fn a_leader_can_ask_a_server_to_start_an_election() {
         one.run(A_WHILE, &[S2, S3], 2);
         let (_, sent) = one.ask(Op::Transfer(S2));
         t.same(tells(&sent), vec![S2], "the receivers of TimeoutNow in a second transfer");
+        a_transfer_turns_other_requests_away(t);
     });
+}
+
+fn a_transfer_turns_other_requests_away(t: &mut sim::Test) {
+    let mut one = leader_with_learners();
+    let targets =
+        [(S1, Refusal::AlreadyThere, "the leader itself"), (S4, Refusal::NotThere, "a learner")];
+    for (target, reason, who) in targets {
+        let (transfer, _) = one.ask(Op::Transfer(target));
+        t.same(
+            one.answer(transfer),
+            Some(Ret::Refused(reason)),
+            format!("the reply to a transfer to {who}"),
+        );
+    }
+
+    let (transfer, _) = one.ask(Op::Transfer(S3));
+    let requests =
+        [(Op::Propose("a".into()), "a command"), (Op::Change(Change::Remove(S5)), "a change")];
+    for (op, what) in requests {
+        let (number, _) = one.ask(op);
+        let text = format!("the reply to {what} during a transfer to S3");
+        t.same(one.answer(number), Some(Ret::NotLeader { hint: Some(S3) }), text);
+    }
+
+    let (second, _) = one.ask(Op::Transfer(S2));
+    let is_turned_away =
+        matches!(one.answer(second), Some(Ret::NotLeader { .. } | Ret::Refused(_)));
+    t.check(is_turned_away, "S1 is handing over to S3, but it didn't turn a second transfer away");
+
+    one.run(ms(140), &[S2], 3);
+    let text = "the reply to a transfer after 140 ms, when it has 150 ms to finish";
+    t.same(one.answer(transfer), None, text);
 }

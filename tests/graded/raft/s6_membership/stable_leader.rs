@@ -105,7 +105,7 @@ fn alive(servers: &[Addr]) -> Scenario<Raft> {
 #[track_caller]
 fn wait_for(w: &mut Play, server: Addr) -> Term {
     let led = w.run_until(ms(3_000), |w| see(w, server).leads());
-    w.expect(led, format!("S{} didn't become the leader within 3 s", server.0));
+    w.expect_of(STABLE_LEADER, led, format!("S{} didn't become the leader within 3 s", server.0));
     see(w, server).current_term
 }
 
@@ -128,7 +128,8 @@ fn works(w: &mut Play, among: &[Addr], why: &str) {
             return;
         }
     }
-    w.expect(
+    w.expect_of(
+        STABLE_LEADER,
         done,
         format!(
             "{why}. The {} servers that can all reach each other didn't get a leader and commit a \
@@ -153,7 +154,7 @@ fn a_leader_that_works_stays_the_leader() {
                 vec![(S1, term)],
                 "the leaders after 3 s without faults",
             );
-            w.same(see(w, S5).commit_index, Index(21), "S5's commit index");
+            commits(w, S5, Index(21), "S5's commit index");
         });
     });
 }
@@ -191,11 +192,7 @@ fn a_server_that_returns_does_not_depose_the_leader() {
                     vec![(S1, term)],
                     "the leaders after S3 has returned",
                 );
-                w.same(
-                    see(w, S3).commit_index,
-                    Index(21),
-                    "S3's commit index after it has returned",
-                );
+                commits(w, S3, Index(21), "S3's commit index after it has returned");
             });
         }
     });
@@ -303,6 +300,23 @@ fn a_leader_that_cannot_reach_a_majority_steps_down() {
             false,
             "whether S1 still leads, when only two learners have answered",
         );
+
+        let mut one = leader(&THREE);
+        one.run(ms(140), &[], 0);
+        let text =
+            "whether S1 still leads after 140 ms without an answer, when the voters have 150 ms";
+        t.same(one.view().leads(), true, text);
+        for _ in 0..50 {
+            if one.view().leads() {
+                one.run(ms(10), &[], 0);
+            }
+        }
+        let view = one.view();
+        t.same(
+            (view.leads(), view.current_term, view.voted_for, view.leader_id),
+            (false, Term(1), Some(S1), None),
+            "S1's state when nobody has answered it (leads, term, vote, leader)",
+        );
     });
 }
 
@@ -330,7 +344,8 @@ fn a_leader_that_gets_no_replies_steps_down_in_time() {
 fn a_leader_that_steps_down_answers_its_waiting_clients() {
     grade("G-I10 StableLeader", |t| {
         for op in [Op::Read, Op::Change(Change::AddLearner(S4)), Op::Transfer(S3)] {
-            let mut one = leader(&THREE);
+            let mut one =
+                leader_with(Config { lease: false, ..Config::of_stage(6, THREE) }, &THREE);
             one.ack(S2, 1);
             one.wait(AFTER_LEASE);
             let (number, _) = one.ask(op.clone());

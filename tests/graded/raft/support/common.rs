@@ -14,6 +14,7 @@ mod plain;
 mod show;
 pub mod snapshots;
 mod store;
+mod stuck;
 
 pub use alone::Alone;
 pub use busy::{Busy, Deeds};
@@ -23,6 +24,7 @@ pub use one::One;
 pub use plain::{Compare, Leaders, Plain, same, shown};
 pub use show::show;
 pub use store::*;
+pub use stuck::*;
 
 use super::super::invariants;
 use dist_raft::{
@@ -348,7 +350,8 @@ pub fn elect<N: Server>(w: &mut Script<N>, server: Addr) -> Term {
     w.fire(server, &ELECTION);
     w.run_for(MOMENT);
     let view = see(w, server);
-    w.expect(
+    w.expect_of(
+        STABLE_LEADER,
         view.leads(),
         format!(
             "S{} started an election that it should win, but it's a {:?} in term {}",
@@ -398,9 +401,10 @@ pub fn works_without_faults(t: &mut sim::Test, stage: u32) {
 pub fn all_agree(w: &mut Play, leader: Addr, servers: &[Addr]) {
     let view = see(w, leader);
     let wanted = commands(&view);
-    w.same(view.commit_index, view.last_index(), format!("{leader}, the leader: its commit index"));
+    commits(w, leader, view.last_index(), format!("the commit index of {leader}, the leader"));
     for server in servers {
-        w.same(commands(&see(w, *server)), wanted.clone(), format!("{server}: its log"));
+        let text = format!("{server} should have caught up with the leader {leader}. Its log");
+        catches_up(w, commands(&see(w, *server)), wanted.clone(), text);
     }
 }
 
@@ -427,17 +431,13 @@ pub fn beat<N: Server>(w: &mut Script<N>, leader: Addr) {
 #[track_caller]
 pub fn propose(w: &mut Play, leader: Addr, text: &str) -> Index {
     let id = w.op(leader, Op::Propose(Command::from(text)));
-    match w.answer(id).cloned() {
-        Some(Ret::Accepted { index, .. }) => index,
+    match reply(w, leader, id, format!("the command {text:?}")) {
+        Ret::Accepted { index, .. } => index,
         other => {
-            w.expect(
-                false,
-                format!(
-                    "S{} leads, but it answered the command {text:?} with {other}",
-                    leader.0,
-                    other = shown(&other)
-                ),
+            let text = format!(
+                "{leader} should lead, but it answered the command {text:?} with {other:?}"
             );
+            w.expect_of(PROGRESS, false, text);
             Index(0)
         }
     }

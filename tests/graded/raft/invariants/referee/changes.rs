@@ -1,30 +1,26 @@
 //! Changing the members (thesis §4).
 
-use super::call::{has_same_log, last_change};
-use super::log::{describe_change, has_appended};
-use super::text::{role, who};
+use super::call::{has_committed_in_term, has_same_log, last_change, match_index, pending_change};
+use super::log::has_appended;
+use super::text::{self, leader, role};
 use super::transfers::Transfer;
 use super::{Call, RaftCall, Rule, rule};
-use dist_raft::{Change, Index, Membership, Msg, Op, Payload, Refusal, Ret, View};
+use dist_raft::{Change, Index, Membership, Op, Payload, Refusal, Ret, View};
 use node::OpId;
 
-const LATEST_MEMBERS: Rule = rule(
-    "6.a",
-    "the members are those of the last Config entry, committed or not, or else the snapshot's or `initial`",
-);
 const APPENDS_CHANGE: Rule =
-    rule("6.1 6.a", "a leader appends the membership with exactly that one change");
-const ANSWERS_CHANGE: Rule = rule(
-    "6.a",
-    "a change gets Changed once it's committed, or NotLeader from a server that doesn't lead",
-);
-const MUST_REFUSE: Rule = rule("6.1 6.b", "a leader refuses such a change right away");
+    rule("6.1 6.a", "a leader appends the members with exactly that one change");
+const ANSWERS_CHANGE: Rule =
+    rule("6.a", "a change gets Changed as soon as it's committed, and no sooner");
+const REDIRECTS_CHANGE: Rule =
+    rule("6.a", "a server that doesn't lead answers a change with NotLeader");
+const MUST_REFUSE: Rule = rule("6.1 6.b", "a leader has to refuse such a change right away");
 const TRUE_REFUSAL: Rule =
-    rule("6.1 6.b", "a leader only refuses a change for a reason that applies");
-const LEAVES: Rule = rule(
-    "6.2 6.c",
-    "a leader that removes itself steps down when that's committed, with no known leader",
-);
+    rule("6.1 6.b", "a leader may only refuse a change for a reason that applies");
+const LEADS_UNTIL_REMOVED: Rule =
+    rule("6.2 6.c", "a leader that removes itself keeps leading until that entry is committed");
+const LEAVES: Rule =
+    rule("6.2 6.c", "a leader steps down, with no known leader, once its removal is committed");
 
 /// The change that's waiting for its commit, and its entry's index.
 #[derive(Clone, Default)]
@@ -32,7 +28,6 @@ pub struct Changes(Option<(OpId, Index)>);
 
 impl Changes {
     pub fn judge(&mut self, call: &Call, transfer: &Transfer) {
-        judge_members(call);
         if let Some((id, Op::Change(change))) = call.op()
             && !transfer.may_be_running()
         {
@@ -47,35 +42,39 @@ impl Changes {
         let response = call.response(id);
         if !before.leads() || call.has_stepped_down() && has_same_log(before, &call.after) {
             if !matches!(response, Some((Ret::NotLeader { .. }, _))) {
-                call.broke(
-                    ANSWERS_CHANGE,
-                    format!("is {}, and didn't redirect {change:?}", role(before)),
-                );
+                let deed = format!("is {} and didn't redirect {change:?}", role(&call.after));
+                call.broke(REDIRECTS_CHANGE, deed);
             }
             return;
         }
 
         let members = call.members_before();
         let reasons = reasons_to_refuse(before, &members, change);
+        let wanted = changed(members, change);
         match (response, reasons.first()) {
-            (Some((Ret::Refused(reason), line)), _) if !reasons.contains(reason) => {
-                call.broke_at(TRUE_REFUSAL, line, format!("refused {change:?} with {reason:?}"));
+            (Some((Ret::Refused(reason), line)), _) => {
+                if !reasons.contains(reason) {
+                    call.broke_at(
+                        TRUE_REFUSAL,
+                        line,
+                        format!(
+                            "refused {change:?} with {reason:?}, meaning that {}",
+                            explain(reason)
+                        ),
+                    );
+                }
             }
-            (Some((Ret::Refused(_), _)), _) => {}
-            (_, Some(reason)) => call.broke(
-                MUST_REFUSE,
-                format!("didn't refuse {change:?}, although {reason:?} applies"),
-            ),
-            (_, None) if has_appended(call, Payload::Config(changed(members, change))) => {
+            (_, Some(reason)) => {
+                let deed =
+                    format!("didn't refuse {change:?} although {} ({reason:?})", explain(reason));
+                call.broke(MUST_REFUSE, deed);
+            }
+            (_, None) if has_appended(call, Payload::Config(wanted.clone())) => {
                 self.0 = Some((id, call.after.last_index()));
             }
             (_, None) => {
-                let deed = format!(
-                    "{} on {change:?}, and has the members {:?}",
-                    describe_change(call),
-                    call.members()
-                );
-                call.broke(APPENDS_CHANGE, deed);
+                let (found, wanted) = (text::members(&call.members()), text::members(&wanted));
+                call.broke(APPENDS_CHANGE, format!("has {found} after {change:?}, not {wanted}"));
             }
         }
     }
@@ -85,49 +84,27 @@ impl Changes {
         let Some((id, index)) = self.0 else { return };
         let after = &call.after;
         let is_committed = after.commit_index >= index;
-        let is_decided = is_committed || !after.leads();
+        let response = call.response(id).map(|(ret, _)| ret);
+        if response.is_none() && !is_committed && after.leads() {
+            return;
+        }
+        self.0 = None;
 
-        let response = call.response(id);
-        let is_right = match response {
-            Some((Ret::Changed { .. }, _)) => is_committed,
-            Some((Ret::NotLeader { .. }, _)) => !after.leads(),
-            Some(_) => false,
-            None => !is_decided,
+        let answer = match response {
+            Some(Ret::Changed { .. }) if is_committed => return,
+            Some(Ret::NotLeader { .. }) if !after.leads() => return,
+            Some(ret) => format!("replied {} to", text::response(ret)),
+            None => "didn't reply to".into(),
         };
-        if !is_right {
-            let answer = response.map_or("nothing".into(), |(ret, _)| super::text::variant(ret));
-            let state =
-                format!("is {} and has committed up to {}", role(after), after.commit_index);
+        let deed = format!("{answer} the change in entry {index}");
+        if after.leads() || is_committed {
             call.broke(
                 ANSWERS_CHANGE,
-                format!("{state}, and responded {answer} to the change in entry {index}"),
+                format!("{deed}, with its commit index at {}", after.commit_index),
             );
+        } else {
+            call.broke(REDIRECTS_CHANGE, format!("stepped down and {deed}"));
         }
-        if is_decided || response.is_some() {
-            self.0 = None;
-        }
-    }
-}
-
-fn judge_members(call: &Call) {
-    let Call { before, after, .. } = call;
-    let wanted = match (last_change(after, after.last_index()), call.received()) {
-        (Some((_, members)), _) => members,
-        (None, _) if after.snapshot_index == Index(0) => &call.cfg.initial,
-        (None, Some((_, Msg::InstallSnapshot(chunk))))
-            if after.snapshot_index != before.snapshot_index =>
-        {
-            &chunk.membership
-        }
-        // A compaction doesn't change the members.
-        (None, _) if call.op().is_some() => &before.membership,
-        (None, _) => return,
-    };
-    if after.membership != *wanted {
-        call.broke(
-            LATEST_MEMBERS,
-            format!("shows the members {:?} instead of {wanted:?}", after.membership),
-        );
     }
 }
 
@@ -139,17 +116,33 @@ fn judge_departure(call: &Call) {
         return;
     }
 
-    let is_committed = after.commit_index >= index;
-    let is_early = !is_committed && !after.leads() && !call.cfg.check_quorum;
-    if is_early || (is_committed && (after.leads() || after.leader_id.is_some())) {
-        let state = format!("is {} with {} as its leader", role(after), who(after.leader_id));
-        call.broke(
-            LEAVES,
-            format!(
-                "{state}, with its removal in entry {index} and {} committed",
-                after.commit_index
-            ),
-        );
+    let removal =
+        || format!("its removal in entry {index} and its commit index at {}", after.commit_index);
+    if after.commit_index < index {
+        // With `check_quorum`, it may have lost its majority, but hardly while it extends or
+        // commits its log.
+        let has_advanced = after.commit_index > before.commit_index || !has_same_log(before, after);
+        let may_have_lost = call.cfg.check_quorum && !has_advanced;
+        if !after.leads() && !may_have_lost {
+            call.broke(LEADS_UNTIL_REMOVED, format!("stepped down with {}", removal()));
+        }
+    } else if after.leads() {
+        call.broke(LEAVES, format!("still leads with {}", removal()));
+    } else if after.leader_id.is_some() {
+        call.broke(LEAVES, format!("stepped down with {}", leader(after.leader_id)));
+    }
+}
+
+fn explain(reason: &Refusal) -> &'static str {
+    match reason {
+        Refusal::NoCommitInTerm => "it hasn't committed an entry from its term",
+        Refusal::ChangePending => "the previous change isn't committed",
+        Refusal::WasRemoved => "the server was removed",
+        Refusal::AlreadyThere => "the server is already a member",
+        Refusal::NotThere => "the server isn't a member",
+        Refusal::NotCaughtUp => "the server has less than 9/10 of the committed entries",
+        Refusal::LastVoter => "no voter would be left",
+        _ => "a transfer has timed out",
     }
 }
 
@@ -158,16 +151,11 @@ fn reasons_to_refuse(view: &View, members: &Membership, change: Change) -> Vec<R
     let (AddLearner(server) | AddVoter(server) | Promote(server) | Remove(server)) = change;
     let is_voter = members.voters.contains(&server);
     let is_learner = members.learners.contains(&server);
-    let copy =
-        view.match_index.iter().find(|(other, _)| *other == server).map_or(0, |(_, index)| index.0);
+    let copy = match_index(view, server).unwrap_or_default().0;
 
     let reasons = [
-        (Refusal::NoCommitInTerm, view.term_at(view.commit_index) != Some(view.current_term)),
-        (
-            Refusal::ChangePending,
-            last_change(view, view.last_index())
-                .is_some_and(|(index, _)| index > view.commit_index),
-        ),
+        (Refusal::NoCommitInTerm, !has_committed_in_term(view)),
+        (Refusal::ChangePending, pending_change(view).is_some()),
         (Refusal::WasRemoved, members.removed.contains(&server)),
         (
             Refusal::AlreadyThere,

@@ -1,64 +1,53 @@
 //! Counting copies, and committing (§5.3, §5.4.2).
 
+use super::call::match_index;
 use super::followers::{Followers, News, news};
-use super::text::entry_at;
+use super::members::broke_by_counting;
+use super::text::{entry_at, tally};
 use super::{Call, RaftCall, Rule, rule};
-use dist_raft::{Index, Membership, Msg, Op, View};
+use dist_raft::{Index, Membership, Msg, Op};
 use node::Addr;
 
 const PROVEN_MATCH: Rule = rule(
     "2.6 2.b",
-    "a match index starts at 0 in each term, and only a reply from that term raises it",
+    "a match index starts at 0 in each term, and only a Match from that term raises it",
 );
-const RAISES_MATCH: Rule = rule("2.6 2.b", "a Match from the current term raises the match index");
+const RAISES_MATCH: Rule =
+    rule("2.6 2.b", "a Match from the current term raises the match index to the index in it");
 const COUNTS_INSTALLED: Rule =
     rule("5.d", "Installed counts as a Match up to the snapshot's last entry");
-const MAJORITY: Rule = rule("2.7 2.b", "an entry needs a copy on a majority to be committed");
-const OWN_TERM: Rule =
-    rule("2.7 2.b", "counting copies only commits an entry from the leader's own term (Figure 8)");
+const MAJORITY: Rule = rule("2.7 2.b", "an entry is only committed once a majority has it");
+const OWN_TERM: Rule = rule(
+    "2.7 2.b",
+    "a majority only commits an entry that's from the leader's own term (Figure 8)",
+);
 const COMMITS: Rule =
-    rule("2.7 2.b", "a leader commits an entry of its own term as soon as a majority has it");
-const COMMIT_STAYS: Rule = rule("2.7 2.b", "a commit index never goes down");
-const ONLY_LEADER_COMMITS: Rule =
-    rule("2.7 2.b", "only its leader can tell a follower what's committed");
+    rule("2.7 2.b", "a leader commits an entry from its own term as soon as a majority has it");
+const COMMIT_STAYS: Rule = rule("2.7 2.b", "a committed entry stays committed");
 const OWN_COPY: Rule =
-    rule("3.4 3.d", "its own copy only counts once a Persisted from its current term has arrived");
-const COUNTS_PERSISTED: Rule = rule("3.4 3.d", "Persisted makes the leader's own copy count");
+    rule("3.4 3.d", "a leader's own copy only counts once Persisted from its current term arrives");
+const COUNTS_PERSISTED: Rule =
+    rule("3.4 3.d", "Persisted makes the leader's own copy count, in `match_index` too");
 
 pub fn judge(call: &Call, followers: &Followers) {
     let Call { before, after, .. } = call;
+    let (old, new) = (before.commit_index, after.commit_index);
     if call.leader_heard().is_some() {
         return;
     }
-    let change = || {
-        format!(
-            "moved its commit index from {} to {} on {}",
-            before.commit_index,
-            after.commit_index,
-            call.cause()
-        )
-    };
-    if after.commit_index < before.commit_index {
-        return call.broke(COMMIT_STAYS, change());
+    if new < old {
+        let deed =
+            format!("moved its commit index from {old} back to {new} after {}", call.cause());
+        return call.broke(COMMIT_STAYS, deed);
     }
 
     if after.leads() {
         judge_match_indexes(call, followers);
-    }
-    if after.commit_index > before.commit_index {
-        if before.leads() || after.leads() {
-            judge_commit(call, followers);
-        } else {
-            call.broke(ONLY_LEADER_COMMITS, change());
-        }
-    }
-    if after.leads() {
         judge_missing_commit(call);
     }
-}
-
-fn match_index(view: &View, server: Addr) -> Option<Index> {
-    view.match_index.iter().find(|(other, _)| *other == server).map(|(_, index)| *index)
+    if new > old && (before.leads() || after.leads()) {
+        judge_commit(call, followers);
+    }
 }
 
 fn judge_match_indexes(call: &Call, followers: &Followers) {
@@ -66,16 +55,12 @@ fn judge_match_indexes(call: &Call, followers: &Followers) {
     for &(server, shown) in &after.match_index {
         let copy = followers.copy(server, *me);
         if shown > copy && server == *me {
-            call.broke(
-                OWN_COPY,
-                format!("counts its own log up to {shown} with only {copy} confirmed"),
-            );
+            let deed =
+                format!("counts its own log up to {shown} when its disk has confirmed {copy}");
+            call.broke(OWN_COPY, deed);
         } else if shown > copy {
-            let deed = format!(
-                "has match index {shown} for {server} after {}, with only {copy} confirmed",
-                call.cause()
-            );
-            call.broke(PROVEN_MATCH, deed);
+            let state = format!("has match index {shown} for {server} after {}", call.cause());
+            call.broke(PROVEN_MATCH, format!("leads term {} and {state}", after.current_term));
         }
     }
 
@@ -92,10 +77,8 @@ fn judge_match_indexes(call: &Call, followers: &Followers) {
     // A view doesn't have to list the leader itself.
     let shown = match_index(after, server).unwrap_or(if server == *me { index } else { Index(0) });
     if shown < index && index <= after.last_index() && call.members().has(server) {
-        let deed = format!(
-            "has match index {shown} for {server} after {}, which confirmed {index}",
-            call.cause()
-        );
+        let cause = format!("{}, which confirms {index}", call.cause());
+        let deed = format!("shows match index {shown} for {server} after {cause}");
         call.broke(rule, deed);
     }
 }
@@ -113,16 +96,19 @@ fn judge_commit(call: &Call, followers: &Followers) {
     };
 
     if !is_justified(followers.own_copy) {
-        let rule = if is_justified(after.last_index()) { OWN_COPY } else { MAJORITY };
-        let copies = describe_copies(&call.members(), |voter| followers.copy(voter, *me));
-        call.broke(rule, format!("committed entry {index} with these copies confirmed: {copies}"));
+        let holders = tally(&call.members(), |voter| followers.copy(voter, *me) >= index);
+        let deed = format!("committed entry {index} with confirmed copies on {holders}");
+        if is_justified(after.last_index()) {
+            call.broke(OWN_COPY, deed);
+        } else {
+            broke_by_counting(call, MAJORITY, None, deed);
+        }
     } else if after.term_at(index) != Some(after.current_term) {
-        let deed = format!(
-            "leads term {}, and committed up to entry {index}, which has {}",
-            after.current_term,
-            entry_at(after, index)
+        let entry = format!("entry {index}, which is from {}", entry_at(after, index));
+        call.broke(
+            OWN_TERM,
+            format!("leads term {} and committed up to {entry}", after.current_term),
         );
-        call.broke(OWN_TERM, deed);
     }
 }
 
@@ -142,16 +128,12 @@ fn judge_missing_commit(call: &Call) {
     };
     let reached = members.reached_by_quorum(copy);
     if reached > after.commit_index && after.term_at(reached) == Some(after.current_term) {
-        let copies = describe_copies(&members, copy);
-        call.broke(
+        let holders = tally(&members, |voter| copy(voter) >= reached);
+        broke_by_counting(
+            call,
             COMMITS,
-            format!("left its commit index at {} with these copies: {copies}", after.commit_index),
+            None,
+            format!("hasn't committed entry {reached} with confirmed copies on {holders}"),
         );
     }
-}
-
-fn describe_copies(members: &Membership, copy: impl Fn(Addr) -> Index) -> String {
-    let copies: Vec<String> =
-        members.voters.iter().map(|voter| format!("{voter} up to {}", copy(*voter))).collect();
-    copies.join(", ")
 }

@@ -1,32 +1,30 @@
 //! What a follower does with a chunk of a snapshot (§7, Figure 13).
 
 use super::call::has_same_log;
-use super::log::describe_change;
-use super::text::entry_at;
-use super::{Call, Images, RaftCall, Rule, rule};
+use super::images::Image;
+use super::text::{self, log_change};
+use super::{Call, Images, Line, RaftCall, Rule, rule};
 use dist_raft::{Index, InstallSnapshot, Msg, SnapshotResult, Term};
-use sim::internal::referee::Line;
 
-const ONE_REPLY: Rule = rule(
-    "5.4 5.c",
-    "every chunk gets exactly one SnapshotTaken, which repeats its `round` and its index",
-);
+const ONE_REPLY: Rule = rule("5.c", "every chunk gets exactly one SnapshotTaken");
+const REPEATS_CHUNK: Rule =
+    rule("5.c", "a reply repeats its chunk's `round` and `last_included_index`");
 const OLD_TERM: Rule = rule(
-    "5.4 5.c",
-    "a chunk from an earlier term gets OldTerm and changes nothing, and no other does",
+    "5.c",
+    "a chunk gets OldTerm, and changes nothing, if and only if it's from an earlier term",
 );
 const NOT_NEEDED: Rule = rule(
     "5.4 5.c",
-    "a server that has the snapshot's last entry keeps its log, commits that far, and replies Installed",
+    "a server that has those entries keeps its log, commits them, and replies Installed",
 );
+const ONE_SOURCE: Rule =
+    rule("5.3 5.c", "a server starts over when a chunk is from another snapshot or another term");
 const IN_SEQUENCE: Rule = rule(
     "5.3 5.c",
-    "a server only appends a chunk that starts where the same leader's same snapshot ends, and replies with its length",
+    "a chunk only counts if it starts where the bytes end, and Received has their length",
 );
-const INSTALLS: Rule = rule(
-    "5.5 5.c",
-    "the last chunk replaces the whole log with the snapshot, which is then committed",
-);
+const INSTALLS: Rule =
+    rule("5.5 5.c", "exactly the last chunk replaces the whole log and commits the snapshot");
 
 /// The chunks that a follower should have collected.
 #[derive(Clone, Default)]
@@ -40,52 +38,50 @@ pub struct Download {
 
 impl Download {
     pub fn judge(&mut self, call: &Call, images: &mut Images) {
-        let Some((from, Msg::InstallSnapshot(chunk))) = call.received() else { return };
-        let replies = call.sent().filter_map(|(to, msg, line)| match msg {
-            Msg::SnapshotTaken(reply) if to == from => Some((reply, line)),
+        let Call { before, after, .. } = call;
+        let is_unchanged = has_same_log(before, after);
+        let Some((_, Msg::InstallSnapshot(chunk))) = call.received() else {
+            self.may_be_dropped |= !is_unchanged || after.leader_id != before.leader_id;
+            return;
+        };
+        let reply = call.only_reply(ONE_REPLY, |msg| match msg {
+            Msg::SnapshotTaken(reply) => Some(reply),
             _ => None,
         });
-        let replies: Vec<_> = replies.collect();
-        let [(reply, line)] = replies[..] else {
-            return call
-                .broke(ONE_REPLY, format!("sent {} replies to {}", replies.len(), call.cause()));
-        };
+        let Some((reply, line)) = reply else { return };
         let index = chunk.last_included_index;
         if (reply.round, reply.last_included_index) != (chunk.round, index) {
-            let deed = format!(
-                "answered round {} for index {index} with round {} for index {}",
-                chunk.round, reply.round, reply.last_included_index
-            );
-            call.broke_at(ONE_REPLY, line, deed);
+            let answer = format!("round {} and index {}", reply.round, reply.last_included_index);
+            let deed = format!("answered round {} and index {index} with {answer}", chunk.round);
+            call.broke_at(REPEATS_CHUNK, line, deed);
         }
 
-        let Call { before, after, .. } = call;
         let result = &reply.result;
         let is_old = chunk.term < before.current_term;
-        let is_unchanged = has_same_log(before, after);
-        if is_old || *result == SnapshotResult::OldTerm {
-            if !is_old || *result != SnapshotResult::OldTerm || !is_unchanged {
-                let deed = format!(
-                    "was in term {}, replied {result:?} to {}, and {}",
-                    before.current_term,
-                    call.cause(),
-                    describe_change(call)
-                );
-                call.broke_at(OLD_TERM, line, deed);
-            }
+        if is_old != (*result == SnapshotResult::OldTerm) || (is_old && !is_unchanged) {
+            let answer = format!("replied {result:?} to {}", call.cause());
+            call.broke_at(
+                OLD_TERM,
+                line,
+                format!("was in term {} and {answer}", before.current_term),
+            );
+        } else if is_old {
+            // The chunks of the current leader stay.
         } else if index <= before.commit_index
             || before.term_at(index) == Some(chunk.last_included_term)
         {
             self.may_be_dropped = true;
-            let is_committed = after.commit_index == before.commit_index.max(index);
-            if *result != SnapshotResult::Installed || !is_unchanged || !is_committed {
-                let deed = format!(
-                    "replied {result:?} to a snapshot up to {index}, {}, and has committed up to {}",
-                    describe_change(call),
-                    after.commit_index
-                );
-                call.broke_at(NOT_NEEDED, line, deed);
-            }
+            let facts = if !is_unchanged {
+                format!("replaced {} with", text::log(before))
+            } else if *result != SnapshotResult::Installed {
+                format!("has {} and replied {result:?} to", text::log(before))
+            } else if after.commit_index != before.commit_index.max(index) {
+                format!("has commit index {} after", after.commit_index)
+            } else {
+                return;
+            };
+            let snapshot = format!("a snapshot up to {index} (term {})", chunk.last_included_term);
+            call.broke_at(NOT_NEEDED, line, format!("{facts} {snapshot}"));
         } else {
             self.judge_needed_chunk(call, chunk, result, line, images);
         }
@@ -100,53 +96,53 @@ impl Download {
         images: &mut Images,
     ) {
         let Call { before, after, .. } = call;
-        let index = chunk.last_included_index;
+        let (index, term) = (chunk.last_included_index, chunk.last_included_term);
+        let (offset, size) = (chunk.offset, chunk.data.len() as u64);
         let source = (chunk.term, index);
-        let from_scratch =
-            SnapshotResult::Received(if chunk.offset == 0 { chunk.data.len() as u64 } else { 0 });
+        let has_other_bytes = source != self.source && !self.bytes.is_empty();
+        let from_scratch = SnapshotResult::Received(if offset == 0 { size } else { 0 });
         let was_dropped = std::mem::take(&mut self.may_be_dropped) && *result == from_scratch;
         if source != self.source || was_dropped {
             *self = Download { source, ..Download::default() };
         }
 
         let had = self.bytes.len() as u64;
-        let is_next = chunk.offset == had;
-        if is_next {
+        if offset == had {
             self.bytes.extend(&chunk.data);
         }
-        let is_complete = is_next && chunk.done;
+        let is_complete = offset == had && chunk.done;
         let wanted = if is_complete {
             SnapshotResult::Installed
         } else {
             SnapshotResult::Received(self.bytes.len() as u64)
         };
         if *result != wanted {
-            let deed = format!(
-                "has {} at index {index} and {had} bytes of that snapshot, and replied {result:?} to {} bytes at offset {}",
-                entry_at(before, index),
-                chunk.data.len(),
-                chunk.offset
-            );
-            return call.broke_at(IN_SEQUENCE, line, deed);
+            let (rule, state) = if has_other_bytes {
+                (ONE_SOURCE, "only had bytes of a different snapshot".into())
+            } else {
+                (IN_SEQUENCE, format!("had {had} bytes of a snapshot that it needs"))
+            };
+            let deed =
+                format!("{state}, and replied {result:?} to {size} bytes at offset {offset}");
+            return call.broke_at(rule, line, deed);
         }
 
-        let is_installed = (after.snapshot_index, after.snapshot_term)
-            == (index, chunk.last_included_term)
-            && after.log.is_empty()
-            && after.commit_index == index;
-        let is_unchanged = has_same_log(before, after) && after.commit_index == before.commit_index;
-        let is_right = if is_complete { is_installed } else { is_unchanged };
-        if !is_right {
-            let which = if is_complete { "the last" } else { "an earlier" };
-            let deed = format!(
-                "{} on {which} chunk of a snapshot up to {index}, and has committed up to {}",
-                describe_change(call),
-                after.commit_index
-            );
-            call.broke(INSTALLS, deed);
+        let (has_right_log, commit) = if is_complete {
+            let is_replaced = (after.snapshot_index, after.snapshot_term) == (index, term);
+            (is_replaced && after.log.is_empty(), index)
+        } else {
+            (has_same_log(before, after), before.commit_index)
+        };
+        let which = if is_complete { "the last" } else { "an early" };
+        let cause = || format!("after {which} chunk of a snapshot up to {index} (term {term})");
+        if !has_right_log {
+            call.broke(INSTALLS, format!("{} {}", log_change(call), cause()));
+        } else if after.commit_index != commit {
+            call.broke(INSTALLS, format!("has commit index {} {}", after.commit_index, cause()));
         }
         if is_complete {
-            images.insert(index, (chunk.last_included_term, std::mem::take(self).bytes.into()));
+            let bytes = std::mem::take(self).bytes.into();
+            images.0.insert(index, Image { bytes, term, members: Some(chunk.membership.clone()) });
         }
     }
 }

@@ -1,34 +1,40 @@
 //! Starting an election, winning it, and following the winner (§5.2).
 
-use super::call::{is_request, last_entry};
-use super::text::{kind, list, role, who};
+use super::call::{is_request, last_entry, match_index};
+use super::log::broke_with_last_entry;
+use super::members::{broke_by_counting, broke_by_omitting};
+use super::text::{kind, leader, position, role, tally, vote};
+use super::uploads::KEEPS_BEATING;
 use super::{Call, RaftCall, Rule, rule};
 use dist_raft::{Msg, Role, Timer};
 use node::Addr;
 use std::collections::BTreeSet;
 
-const STANDS: Rule =
-    rule("1.3 1.b", "the Election timer makes a server a candidate in the next term");
+const STANDS: Rule = rule("1.3 1.b", "a timeout makes a server a candidate in the next term");
 const STANDS_CLEANLY: Rule =
     rule("1.3 1.b", "a new candidate votes for itself, and has no known leader");
 const ASKS_EVERYONE: Rule = rule("1.3 1.b", "a candidate asks every other voter");
-const DESCRIBES_LOG: Rule = rule("1.3 1.b", "a request for a vote names the sender's last entry");
+const DESCRIBES_LOG: Rule =
+    rule("1.3 1.b", "a request for a vote has the index and the term of the last entry");
+const NO_TRANSFER: Rule =
+    rule("1.3 1.b", "that flag is false unless a leader asked for the election");
 const NEEDS_MAJORITY: Rule = rule(
     "1.6 1.d",
-    "only a candidate can win, with votes from a majority of the servers in its current term",
+    "a candidate needs a majority in its current term, and each server counts once",
 );
 const WINS: Rule = rule("1.6 1.d", "a candidate with a majority becomes the leader right away");
+const WINS_ONCE: Rule = rule("1.6 1.d", "a vote that arrives after the win changes nothing");
 const NAMES_ITSELF: Rule = rule("1.d", "a leader's `leader_id` is its own address");
-const HEARTBEATS: Rule = rule(
-    "1.e",
-    "a leader sends every other server a request when it wins, and on each Heartbeat timer",
-);
-const ONLY_LEADER_SENDS: Rule = rule("1.e", "only a leader sends AppendEntries and snapshots");
+const HEARTBEATS: Rule =
+    rule("1.e", "every other server gets one right after the win, and with each heartbeat");
+const ONLY_LEADER_SENDS: Rule = rule("1.e", "only a leader may send that");
 const FOLLOWS: Rule =
-    rule("2.4 1.e", "a request from the current term makes a server a follower of its sender");
+    rule("2.4 1.e", "a request from the current leader makes a server that leader's follower");
 const LEADER_STAYS: Rule = rule("1.3 1.e", "a leader doesn't start elections");
-const ROLE_STAYS: Rule = rule("1.1 1.e", "that's no reason to change the role or the known leader");
-const ONLY_VOTERS: Rule = rule("6.c", "only a voter starts an election when its timer fires");
+const ROLE_STAYS: Rule = rule(
+    "1.1 1.e",
+    "within a term, only a win or the winner's request changes the role or the leader",
+);
 
 /// The servers that have granted a vote in the current term, including this one.
 #[derive(Clone, Default)]
@@ -37,6 +43,7 @@ pub struct Ballot(BTreeSet<Addr>);
 impl Ballot {
     pub fn judge(&mut self, call: &Call) {
         judge_start(call);
+        judge_vote_requests(call);
         self.judge_count(call);
         judge_role(call);
         judge_heartbeats(call);
@@ -48,134 +55,143 @@ impl Ballot {
         if term != before.current_term {
             self.0 = [call.me].into();
         }
-        if let Some((from, Msg::Vote(vote))) = call.received()
-            && vote.vote_granted
-            && vote.term == term
-        {
-            self.0.insert(from);
+        if let Some((from, Msg::Vote(vote))) = call.received() {
+            if vote.vote_granted && vote.term == term {
+                self.0.insert(from);
+            }
+            // From stage 2 on, a leader has other reasons to send.
+            if before.leads() && after.leads() && !call.cfg.replication && call.sent().count() > 0 {
+                let deed = format!("already led, and sent heartbeats again after {}", call.cause());
+                call.broke(WINS_ONCE, deed);
+            }
         }
 
         let members = call.members_before();
         let has_majority = members.is_quorum(|voter| self.0.contains(&voter));
-        let tally = || {
-            let votes = list(self.0.intersection(&members.voters).copied());
-            format!("the votes of {votes} out of {} servers", members.voters.len())
-        };
-        let was_standing = before.role == Role::Candidate || call.has_started_election();
-        if call.has_won() && !(has_majority && was_standing) {
-            let deed = format!("was {}, and became the leader of term {term}", role(before));
-            call.broke(NEEDS_MAJORITY, format!("{deed} with {}", tally()));
-        }
-        if after.role == Role::Candidate && has_majority {
-            call.broke(WINS, format!("is still a candidate with {}", tally()));
+        let votes = || tally(&members, |voter| self.0.contains(&voter));
+        if call.has_won() && before.role != Role::Candidate && !call.has_started_election() {
+            let deed =
+                format!("was {}, not a candidate, and won after {}", role(before), call.cause());
+            call.broke(NEEDS_MAJORITY, deed);
+        } else if call.has_won() && !has_majority {
+            let deed = format!("won term {term} with the votes of {}", votes());
+            broke_by_counting(call, NEEDS_MAJORITY, None, deed);
+        } else if after.role == Role::Candidate && has_majority {
+            broke_by_counting(
+                call,
+                WINS,
+                None,
+                format!("is still a candidate with the votes of {}", votes()),
+            );
         }
     }
 }
 
 fn judge_start(call: &Call) {
     let Call { before, after, me, .. } = call;
-    let members = call.members_before();
+    let voters = call.members_before().voters;
     let has_timed_out = call.fired(Timer::Election);
     let has_started = call.has_started_election();
-    let is_next_term = after.current_term == call.term_on_entry().next();
+    if has_timed_out && before.leads() && (has_started || after.role == Role::PreCandidate) {
+        let deed = format!("was the leader, and became {} after {}", role(after), call.cause());
+        return call.broke(LEADER_STAYS, deed);
+    }
 
-    if has_timed_out && before.leads() && has_started {
-        return call
-            .broke(LEADER_STAYS, "led, and started an election when its timer fired".into());
-    }
-    let must_stand = has_timed_out && !before.leads() && members.voters.contains(me);
-    if (must_stand && !call.cfg.pre_vote && !has_started) || (has_started && !is_next_term) {
+    let must_stand = has_timed_out && !before.leads() && voters.contains(me) && !call.cfg.pre_vote;
+    let is_next_term = after.current_term == call.term_on_entry().next();
+    if (must_stand && !has_started) || (has_started && !is_next_term) {
         let state = format!("is {} in term {}", role(after), after.current_term);
-        call.broke(
-            STANDS,
-            format!("{state} after {} in term {}", call.cause(), before.current_term),
-        );
-    }
-    // A voter whose removal isn't committed still stands, and so may a learner that blocks others.
-    let is_outsider = !members.has(*me) && before.membership_index <= before.commit_index;
-    if has_timed_out && !before.leads() && after.role != Role::Follower && is_outsider {
-        call.broke(ONLY_VOTERS, format!("isn't a member, and became {}", role(after)));
+        let cause = format!("{} in term {}", call.cause(), before.current_term);
+        call.broke(STANDS, format!("{state} after {cause}"));
     }
     if !has_started {
         return;
     }
 
     if after.voted_for != Some(*me) || (!after.leads() && after.leader_id.is_some()) {
-        let state = format!(
-            "a vote for {} and {} as its leader",
-            who(after.voted_for),
-            who(after.leader_id)
-        );
-        call.broke(STANDS_CLEANLY, format!("started an election with {state}"));
+        let deed =
+            format!("started an election with {} and {}", vote(after), leader(after.leader_id));
+        call.broke(STANDS_CLEANLY, deed);
     }
-    let is_asked =
-        |voter| call.sent().any(|(to, msg, _)| to == voter && matches!(msg, Msg::RequestVote(_)));
-    if let Some(voter) = members.voters.iter().find(|voter| *voter != me && !is_asked(**voter))
+    let is_asked = |voter| call.has_sent(voter, |msg| matches!(msg, Msg::RequestVote(_)));
+    if let Some(voter) = voters.iter().find(|voter| *voter != me && !is_asked(**voter))
         && !after.leads()
     {
-        call.broke(ASKS_EVERYONE, format!("started an election, and sent {voter} no RequestVote"));
+        let deed = format!("started an election without sending {voter} a RequestVote");
+        broke_by_omitting(call, ASKS_EVERYONE, deed);
+    }
+}
+
+fn judge_vote_requests(call: &Call) {
+    let (term, index) = last_entry(&call.before);
+    for (to, msg, line) in call.sent() {
+        let (Msg::RequestVote(request) | Msg::PreVote(request)) = msg else { continue };
+        if (request.last_log_term, request.last_log_index) != (term, index) {
+            let claimed = position(request.last_log_term, request.last_log_index);
+            let deed = format!(
+                "told {to} that its log ends at {claimed} when it ends at {}",
+                position(term, index)
+            );
+            broke_with_last_entry(call, DESCRIBES_LOG, line, deed);
+        }
+        if request.transfer && !matches!(call.received(), Some((_, Msg::TimeoutNow { .. }))) {
+            let deed = format!("set `transfer` in its {} after {}", kind(msg), call.cause());
+            call.broke_at(NO_TRANSFER, line, deed);
+        }
     }
 }
 
 fn judge_role(call: &Call) {
     let Call { before, after, me, .. } = call;
-    let state = || {
-        format!(
-            "is {} with {} as its leader after {}",
-            role(after),
-            who(after.leader_id),
-            call.cause()
-        )
-    };
+    let state =
+        || format!("is {} with {} after {}", role(after), leader(after.leader_id), call.cause());
 
     if after.leads() && after.leader_id != Some(*me) {
-        call.broke(NAMES_ITSELF, state());
+        let deed =
+            format!("leads term {} and shows {}", after.current_term, leader(after.leader_id));
+        call.broke(NAMES_ITSELF, deed);
     }
-    if let Some(leader) = call.leader_heard() {
-        if after.role != Role::Follower || after.leader_id != Some(leader) {
+    if let Some(sender) = call.leader_heard() {
+        if after.role != Role::Follower || after.leader_id != Some(sender) {
             call.broke(FOLLOWS, state());
         }
         return;
     }
 
     // Stage 6 has reasons of its own to change roles, and its rules look at those.
-    let members = call.members();
     let may_change = call.has_won()
         || after.current_term != before.current_term
         || after.role == Role::PreCandidate
+        || before.role == Role::PreCandidate
         || (before.leads() && call.cfg.check_quorum)
-        || !members.voters.contains(me);
+        || !call.members().voters.contains(me);
     if !may_change && (after.role, after.leader_id) != (before.role, before.leader_id) {
-        call.broke(ROLE_STAYS, format!("was {}, and {}", role(before), state()));
+        call.broke(ROLE_STAYS, format!("{}, while in term {}", state(), before.current_term));
     }
 }
 
 fn judge_heartbeats(call: &Call) {
     let Call { before, after, me, .. } = call;
-    for (to, msg, line) in call.sent() {
-        if is_request(msg) && !before.leads() && !after.leads()
-            || is_request(msg) && msg.term() != before.current_term && !after.leads()
-        {
-            let deed = format!("sent {to} {} as {}", kind(msg), role(after));
+    for (to, msg, line) in call.sent().filter(|(_, msg, _)| is_request(msg)) {
+        let has_led = before.leads() && msg.term() == before.current_term;
+        if !has_led && !after.leads() {
+            let deed = format!("is {} and sent {to} an {}", role(after), kind(msg));
             call.broke_at(ONLY_LEADER_SENDS, line, deed);
-        }
-        if let Msg::RequestVote(request) | Msg::PreVote(request) = msg
-            && (request.last_log_term, request.last_log_index) != last_entry(before)
-        {
-            let (term, index) = last_entry(before);
-            let deed = format!(
-                "told {to} that its log ends at index {} (term {}) when it ends at {index} (term {term})",
-                request.last_log_index, request.last_log_term
-            );
-            call.broke_at(DESCRIBES_LOG, line, deed);
         }
     }
 
-    if call.has_won() || (after.leads() && call.fired(Timer::Heartbeat)) {
-        let members = call.members();
-        if let Some(server) = members.servers().find(|to| to != me && !call.has_sent_request(*to)) {
-            let moment = if call.has_won() { "it won" } else { "its Heartbeat timer fired" };
-            call.broke(HEARTBEATS, format!("sent {server} no request when {moment}"));
+    if (call.has_won() || (after.leads() && call.fired(Timer::Heartbeat)))
+        && let Some(server) =
+            call.members().servers().find(|to| to != me && !call.has_sent(*to, is_request))
+    {
+        let moment =
+            if call.has_won() { "as the new leader" } else { "when its Heartbeat timer fired" };
+        let deed = format!("didn't send {server} a request {moment}");
+        if !call.has_won()
+            && match_index(after, server).is_some_and(|has| has < after.snapshot_index)
+        {
+            call.broke(KEEPS_BEATING, deed.clone());
         }
+        broke_by_omitting(call, HEARTBEATS, deed);
     }
 }

@@ -1,28 +1,26 @@
 //! What a server reports to its state machine, in response to `Op::Watch`.
 
-use super::text::{self, variant, who};
-use super::{Call, Images, RaftCall, Rule, rule};
+use super::text::{leader, position, variant};
+use super::{Call, Images, Line, RaftCall, Rule, rule};
 use dist_raft::{Index, Op, Payload, Ret, Term};
 use node::driver::Effect;
 use node::{Addr, OpId};
-use sim::internal::referee::Line;
 
-const LATEST_WATCH: Rule = rule("2.d", "reports go to the latest Watch, with `cx.ret_more`");
+const STAYS_OPEN: Rule = rule("2.d", "that ends the Watch, so reports need `cx.ret_more`");
+const LATEST_WATCH: Rule = rule("2.d", "a new Watch replaces the old one");
 const IN_ORDER: Rule =
-    rule("2.d", "each committed entry is reported once and in order, even one without a command");
-const TRUE_REPORT: Rule = rule("2.d", "a report has the term and the command of a committed entry");
-const REPORTS_PROMPTLY: Rule = rule(
-    "2.d",
-    "every committed entry is reported by the end of the handler, even one without a command",
-);
+    rule("2.d", "a Watch gets each committed entry once and in order, even one without a command");
+const ONLY_COMMITTED: Rule = rule("2.d", "only committed entries are reported");
+const TRUE_REPORT: Rule = rule("2.d", "a report has to have the entry's own term and command");
+const REPORTS_PROMPTLY: Rule =
+    rule("2.d", "each handler ends by reporting every committed entry, even one without a command");
 const REPORTS_ROLE: Rule =
     rule("2.d", "Ret::Role reports each change of the term or the known leader");
+const TRUE_ROLE: Rule = rule("2.d", "`mine` says whether the server is the leader itself");
 const ROLE_LAST: Rule = rule("2.d", "Ret::Role comes after a handler's committed entries");
-const SHOWS_APPLIED: Rule = rule("2.d", "`last_applied` is the last index that was reported");
-const INSTALLS: Rule = rule(
-    "5.5 5.b",
-    "a state machine that's behind the snapshot gets Ret::Install with that snapshot",
-);
+const SHOWS_APPLIED: Rule = rule("2.d", "that field is the last index that was reported");
+const INSTALLS: Rule =
+    rule("5.5 5.b", "a state machine gets the snapshot, in Ret::Install, whenever it's behind it");
 
 /// The open `Watch`, if there is one.
 #[derive(Clone, Default)]
@@ -53,20 +51,19 @@ impl Watch {
             if !matches!(ret, Ret::Committed { .. } | Ret::Install { .. } | Ret::Role { .. }) {
                 continue;
             }
-            if *id != watcher.id || *last {
-                let how = if *last {
-                    "with `cx.ret`, which ends the Watch"
-                } else {
-                    "to an earlier Watch"
-                };
-                call.broke_at(LATEST_WATCH, *line, format!("reported {} {how}", variant(ret)));
+            if *last {
+                call.broke_at(
+                    STAYS_OPEN,
+                    *line,
+                    format!("reported {} with `cx.ret`", variant(ret)),
+                );
+            }
+            if *id != watcher.id {
+                let deed = format!("reported {} to an earlier Watch", variant(ret));
+                call.broke_at(LATEST_WATCH, *line, deed);
             }
             if has_reported_role && let Ret::Committed { index, .. } = ret {
-                call.broke_at(
-                    ROLE_LAST,
-                    *line,
-                    format!("reported its role, and then entry {index}"),
-                );
+                call.broke_at(ROLE_LAST, *line, format!("reported its role before entry {index}"));
             }
             has_reported_role |= matches!(ret, Ret::Role { .. });
             watcher.judge_report(call, ret, images, *line);
@@ -78,47 +75,51 @@ impl Watch {
 impl Watcher {
     fn judge_report(&mut self, call: &Call, ret: &Ret, images: &Images, line: Line) {
         let after = &call.after;
+        let previous = self.reported;
+        let order = || match previous {
+            Index(0) => "as the first report to its Watch".into(),
+            _ => format!("after entry {previous}"),
+        };
         match ret {
             Ret::Committed { index, term, command } => {
-                let previous = std::mem::replace(&mut self.reported, *index);
-                if *index != previous.next() {
-                    let rule = if previous < after.snapshot_index { INSTALLS } else { IN_ORDER };
-                    call.broke_at(
-                        rule,
-                        line,
-                        format!("reported entry {index} after entry {previous}"),
-                    );
-                }
+                self.reported = *index;
                 let is_true = after.entry(*index).is_none_or(|entry| match &entry.payload {
                     Payload::Command(own) => entry.term == *term && command.as_ref() == Some(own),
                     _ => entry.term == *term && command.is_none(),
                 });
-                if !is_true || *index > after.commit_index {
-                    let state =
-                        format!("{} committed up to {}", text::log(after), after.commit_index);
-                    call.broke_at(TRUE_REPORT, line, format!("has {state}, and reported {ret:?}"));
-                }
+                let (rule, facts) = if *index != previous.next() {
+                    (if previous < after.snapshot_index { INSTALLS } else { IN_ORDER }, order())
+                } else if *index > after.commit_index {
+                    (ONLY_COMMITTED, format!("with its commit index at {}", after.commit_index))
+                } else if !is_true {
+                    (TRUE_REPORT, "with a different term or command than its log has".into())
+                } else {
+                    return;
+                };
+                call.broke_at(rule, line, format!("reported entry {index} {facts}"));
             }
             Ret::Install { index, term, image } => {
-                let previous = std::mem::replace(&mut self.reported, *index);
-                let is_own = (*index, *term) == (after.snapshot_index, after.snapshot_term);
-                if *index <= previous || !is_own {
-                    let deed = format!(
-                        "has {}, and reported Install up to {index} (term {term}) after entry {previous}",
-                        text::log(after)
-                    );
-                    call.broke_at(INSTALLS, line, deed);
-                } else if images.get(index).is_some_and(|(_, own)| own != image) {
-                    let deed = format!(
-                        "reported Install with other bytes than it had got for index {index}"
-                    );
-                    call.broke_at(INSTALLS, line, deed);
-                }
+                self.reported = *index;
+                let facts = if *index <= previous {
+                    order()
+                } else if (*index, *term) != (after.snapshot_index, after.snapshot_term) {
+                    format!(
+                        "with its snapshot at {}",
+                        position(after.snapshot_term, after.snapshot_index)
+                    )
+                } else if images.bytes(*index).is_some_and(|own| own != image) {
+                    "with different bytes than it was given".into()
+                } else {
+                    return;
+                };
+                let deed = format!("reported Install for {} {facts}", position(*term, *index));
+                call.broke_at(INSTALLS, line, deed);
             }
-            Ret::Role { leader, term, mine } => {
-                self.role = (*term, *leader);
-                if *mine != (*leader == Some(call.me)) {
-                    call.broke_at(REPORTS_ROLE, line, format!("reported {ret:?}"));
+            Ret::Role { leader: known, term, mine } => {
+                self.role = (*term, *known);
+                if *mine != (*known == Some(call.me)) {
+                    let deed = format!("reported {} with `mine` set to {mine}", leader(*known));
+                    call.broke_at(TRUE_ROLE, line, deed);
                 }
             }
             _ => {}
@@ -127,31 +128,23 @@ impl Watcher {
 
     fn judge_missing_reports(&self, call: &Call) {
         let after = &call.after;
-        let Watcher { reported, role: (term, leader), .. } = *self;
+        let Watcher { reported, role: (term, known), .. } = *self;
         if reported < after.commit_index {
             let rule = if reported < after.snapshot_index { INSTALLS } else { REPORTS_PROMPTLY };
-            let deed = format!(
-                "has committed up to {} after {}, and only reported up to {reported}",
-                after.commit_index,
-                call.cause()
-            );
-            call.broke(rule, deed);
+            let state =
+                format!("has only reported {reported} of {} committed entries", after.commit_index);
+            call.broke(rule, format!("{state} after {}", call.cause()));
         } else if after.last_applied != reported {
-            call.broke(
-                SHOWS_APPLIED,
-                format!("has reported up to {reported}, and shows {}", after.last_applied),
+            let deed = format!(
+                "shows `last_applied` {} after it reported entry {reported}",
+                after.last_applied
             );
+            call.broke(SHOWS_APPLIED, deed);
         }
-        if (term, leader) != (after.current_term, after.leader_id) {
-            let now = format!(
-                "is in term {} with {} as its leader",
-                after.current_term,
-                who(after.leader_id)
-            );
-            call.broke(
-                REPORTS_ROLE,
-                format!("{now}, and last reported term {term} with {}", who(leader)),
-            );
+        if (term, known) != (after.current_term, after.leader_id) {
+            let state =
+                format!("is in term {} with {}", after.current_term, leader(after.leader_id));
+            call.broke(REPORTS_ROLE, format!("{state} and hasn't told its Watch"));
         }
     }
 }

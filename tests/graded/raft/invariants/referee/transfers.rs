@@ -1,37 +1,48 @@
 //! Handing the leadership over (thesis §3.10).
 
-use super::call::has_same_log;
+use super::call::{ROUNDING, has_same_log, match_index, pending_change};
 use super::followers::Followers;
-use super::text::{role, variant};
+use super::text::{self, role, time, variant};
 use super::{Call, RaftCall, Rule, rule};
-use dist_raft::{Msg, Op, Ret};
-use node::{Addr, OpId};
+use dist_raft::{Msg, Op, Refusal, Ret, Timer};
+use node::{Addr, LocalTime, OpId};
 
 const WAITS_FOR_LOG: Rule =
-    rule("6.5 6.f", "TimeoutNow only goes to the target, once it has the whole log");
+    rule("6.5 6.f", "TimeoutNow has to wait until the target has the whole log");
 const HANDS_OVER: Rule =
-    rule("6.5 6.f", "TimeoutNow goes out as soon as the target has the whole log");
-const REFUSES_TARGET: Rule =
-    rule("6.f", "a leader refuses a target that's itself or isn't a voter");
-const PAUSES: Rule = rule(
+    rule("6.5 6.f", "the target gets TimeoutNow as soon as it has the whole log");
+const REFUSES_TARGET: Rule = rule(
     "6.f",
-    "during a transfer, commands and changes get NotLeader with the target as the hint",
+    "the leader as a target gets AlreadyThere, and a server that isn't a voter NotThere",
 );
+const PAUSES: Rule =
+    rule("6.f", "until a transfer ends, a leader replies NotLeader, with the target as the hint");
 const ANSWERS: Rule =
-    rule("6.f", "a transfer gets Transferred when a later term makes the leader step down");
-const STANDS_NOW: Rule = rule(
-    "6.f",
-    "TimeoutNow for the current term starts an election right away, with `transfer` set",
-);
-const IGNORES_OLD: Rule = rule("6.f", "TimeoutNow from an earlier term changes nothing");
+    rule("6.f", "a transfer gets Transferred when, and only when, a later term deposes the leader");
+const GIVES_UP: Rule = rule("6.f", "a transfer gets TransferTimedOut after the minimum timeout");
+const STANDS_NOW: Rule =
+    rule("6.f", "TimeoutNow starts an election right away, with `transfer` set and no pre-vote");
+const IGNORES_TIMEOUT: Rule =
+    rule("6.f", "TimeoutNow only counts in its own term, on a server that may stand");
+
+/// A transfer that has no response yet.
+#[derive(Clone, Copy)]
+struct Pending {
+    id: OpId,
+    target: Addr,
+    since: LocalTime,
+    has_told_target: bool,
+    /// How many heartbeats it should have been given up by.
+    overdue_heartbeats: u32,
+}
 
 #[derive(Clone, Default)]
 pub struct Transfer {
-    /// The operation that has no response yet, and its target.
-    pending: Option<(OpId, Addr)>,
-    has_told_target: bool,
+    pending: Option<Pending>,
     /// A leader may finish a canceled transfer or drop it, and we can't see which.
     was_canceled: bool,
+    /// Whether the leader has been asked for a transfer in this term.
+    pub was_requested: bool,
     /// Whether the leader has sent a `TimeoutNow` in this term.
     pub has_sent_timeout: bool,
 }
@@ -46,32 +57,24 @@ impl Transfer {
         if call.has_won() {
             *self = Transfer::default();
         }
-        self.was_canceled |= self.pending.take_if(|(id, _)| call.canceled(*id)).is_some();
+        self.was_canceled |= self.pending.take_if(|pending| call.canceled(pending.id)).is_some();
 
         match (call.op(), self.pending) {
-            (Some((id, op @ (Op::Propose(_) | Op::Change(_)))), Some((transfer, target))) => {
-                let is_redirected = matches!(call.response(id), Some((Ret::NotLeader { hint }, _)) if *hint == Some(target));
-                let has_ended = call.response(transfer).is_some();
-                if !has_ended && !(is_redirected && has_same_log(&call.before, &call.after)) {
-                    call.broke(
-                        PAUSES,
-                        format!(
-                            "is handing over to {target}, and didn't send Op::{} there",
-                            variant(op)
-                        ),
-                    );
+            (
+                Some((id, op @ (Op::Propose(_) | Op::Change(_) | Op::Transfer(_)))),
+                Some(pending),
+            ) => {
+                if call.response(pending.id).is_none() {
+                    judge_pause(call, id, op, pending.target);
+                } else {
+                    // The old transfer timed out in this call, so a new one may have started.
+                    self.was_canceled |= matches!(op, Op::Transfer(_));
                 }
             }
             (Some((id, Op::Transfer(target))), None)
                 if call.before.leads() && !self.was_canceled =>
             {
-                let is_valid = *target != call.me && call.members().voters.contains(target);
-                if is_valid {
-                    self.pending = Some((id, *target));
-                    self.has_told_target = false;
-                } else if !matches!(call.response(id), Some((Ret::Refused(_), _))) {
-                    call.broke(REFUSES_TARGET, format!("didn't refuse to hand over to {target}"));
-                }
+                self.judge_request(call, id, *target);
             }
             _ => {}
         }
@@ -80,47 +83,106 @@ impl Transfer {
         self.judge_response(call);
     }
 
+    fn judge_request(&mut self, call: &Call, id: OpId, target: Addr) {
+        self.was_requested = true;
+        let reason = if target == call.me {
+            Refusal::AlreadyThere
+        } else if !call.members().voters.contains(&target) {
+            Refusal::NotThere
+        } else {
+            let since = call.now;
+            self.pending =
+                Some(Pending { id, target, since, has_told_target: false, overdue_heartbeats: 0 });
+            return;
+        };
+        if !matches!(call.response(id), Some((Ret::Refused(given), _)) if *given == reason) {
+            call.broke(
+                REFUSES_TARGET,
+                format!("{} a transfer to {target}", describe_reply(call, id)),
+            );
+        }
+    }
+
     fn judge_timeout_now(&mut self, call: &Call, followers: &Followers) {
-        let last = call.after.last_index();
-        for (to, msg, line) in call.sent() {
-            if matches!(msg, Msg::TimeoutNow { .. }) {
-                self.has_sent_timeout = true;
-                self.has_told_target = true;
-                let has = followers.get(to).has;
-                if has < last {
-                    let deed = format!(
-                        "has entries up to {last}, and sent TimeoutNow to {to}, which has confirmed {has}"
-                    );
-                    call.broke_at(WAITS_FOR_LOG, line, deed);
-                }
+        let after = &call.after;
+        let last = after.last_index();
+        for (to, _, line) in call.sent().filter(|(_, msg, _)| matches!(msg, Msg::TimeoutNow { .. }))
+        {
+            self.has_sent_timeout = true;
+            if let Some(pending) = self.pending.as_mut().filter(|pending| pending.target == to) {
+                pending.has_told_target = true;
+            }
+            let has = followers.get(to).has;
+            if has < last {
+                let deed =
+                    format!("sent TimeoutNow to {to}, which has confirmed {has} of {last} entries");
+                call.broke_at(WAITS_FOR_LOG, line, deed);
             }
         }
 
-        let Some((id, target)) = self.pending else { return };
-        let is_shown = call.after.match_index.contains(&(target, last));
-        if is_shown && !self.has_told_target && call.after.leads() && call.response(id).is_none() {
-            call.broke(HANDS_OVER, format!("sent {target} no TimeoutNow after {}", call.cause()));
+        if let Some(Pending { id, target, has_told_target: false, .. }) = self.pending
+            && match_index(after, target) == Some(last)
+            && call.response(id).is_none()
+        {
+            call.broke(
+                HANDS_OVER,
+                format!("didn't send {target} TimeoutNow after {}", call.cause()),
+            );
         }
     }
 
     fn judge_response(&mut self, call: &Call) {
-        let has_ended =
-            |(id, _): &mut (OpId, Addr)| call.response(*id).is_some() || !call.after.leads();
-        let Some((id, _)) = self.pending.take_if(has_ended) else { return };
+        let Call { before, after, .. } = call;
+        let Some(pending) = &mut self.pending else { return };
+        let (id, age) = (pending.id, call.now.since(pending.since));
+        let timeout = call.cfg.election_timeout.start;
         let response = call.response(id).map(|(ret, _)| ret);
-        let is_deposed = call.after.current_term > call.before.current_term;
-        let is_wrong = match response {
-            None => true,
-            Some(Ret::Transferred) => !is_deposed,
-            Some(_) => false,
-        };
-        if is_wrong {
-            let answer = response.map_or("nothing".into(), variant);
-            call.broke(
-                ANSWERS,
-                format!("is {} after {}, and responded {answer}", role(&call.after), call.cause()),
-            );
+        if response.is_none() && after.leads() {
+            // After a pause, the heartbeat may fire before the transfer's own timer.
+            pending.overdue_heartbeats += u32::from(age > timeout && call.fired(Timer::Heartbeat));
+            if pending.overdue_heartbeats > 2 {
+                call.broke(GIVES_UP, format!("is still handing over after {}", time(age)));
+            }
+            return;
         }
+        self.pending = None;
+
+        let is_deposed = after.current_term > before.current_term;
+        match response {
+            Some(Ret::Refused(Refusal::TransferTimedOut))
+                if age + ROUNDING < timeout && after.leads() =>
+            {
+                call.broke(GIVES_UP, format!("gave up on a transfer after {}", time(age)));
+            }
+            Some(Ret::Transferred) if is_deposed => {}
+            Some(Ret::NotLeader { .. }) if !is_deposed => {}
+            Some(Ret::Refused(_)) => {}
+            _ => {
+                let state = format!("is {} after {}", role(after), call.cause());
+                call.broke(
+                    ANSWERS,
+                    format!("{state} and {} the transfer", describe_reply(call, id)),
+                );
+            }
+        }
+    }
+}
+
+fn describe_reply(call: &Call, id: OpId) -> String {
+    let reply = |(ret, _)| format!("replied {} to", text::response(ret));
+    call.response(id).map_or("didn't reply to".into(), reply)
+}
+
+fn judge_pause(call: &Call, id: OpId, op: &Op, target: Addr) {
+    let is_redirected = match call.response(id) {
+        Some((Ret::NotLeader { hint }, _)) => *hint == Some(target),
+        // That's what the guided route's provided code does.
+        Some((Ret::Refused(_), _)) => matches!(op, Op::Transfer(_)),
+        _ => false,
+    };
+    if !is_redirected || !has_same_log(&call.before, &call.after) {
+        let reply = describe_reply(call, id);
+        call.broke(PAUSES, format!("is handing over to {target} and {reply} Op::{}", variant(op)));
     }
 }
 
@@ -129,18 +191,23 @@ fn judge_target(call: &Call) {
     let Call { before, after, me, .. } = call;
     let state =
         || format!("is {} in term {} after {}", role(after), after.current_term, call.cause());
+    let members = call.members();
+    let is_voter = members.voters.contains(me);
+    let may_be_leaving = !members.has(*me) && pending_change(before).is_some();
 
-    if *term < before.current_term && call.has_started_election() {
-        call.broke(IGNORES_OLD, state());
-    }
-    if *term == before.current_term && !before.leads() && call.members().voters.contains(me) {
-        let lacks_flag = call
-            .sent()
-            .any(|(_, msg, _)| matches!(msg, Msg::RequestVote(request) if !request.transfer));
+    if *term < before.current_term || !(is_voter || may_be_leaving) {
+        if call.has_started_election() {
+            call.broke(IGNORES_TIMEOUT, state());
+        }
+    } else if *term == before.current_term && !before.leads() && is_voter {
+        let lacks_flag = |msg: &Msg| matches!(msg, Msg::RequestVote(request) if !request.transfer);
         if !call.has_started_election() {
             call.broke(STANDS_NOW, state());
-        } else if lacks_flag {
-            call.broke(STANDS_NOW, "asked for votes without `transfer` after TimeoutNow".into());
+        } else if call.sent().any(|(_, msg, _)| lacks_flag(msg)) {
+            call.broke(
+                STANDS_NOW,
+                format!("asked for votes without `transfer` after {}", call.cause()),
+            );
         }
     }
 }

@@ -4,10 +4,12 @@
 use super::alone::moment;
 use super::{ELECTION, HEARTBEAT, THREE, same};
 use dist_raft::{Config, Index, Msg, Op, Raft, Ret, Timer, View};
-use node::driver::{Effect, Files, Input, Output, TimerChange};
+use node::driver::{DiskOp, Effect, Env, FileName, Files, Input, Output, TimerChange};
 use node::{Addr, LocalTime, Node, OpId};
 use sim::internal::referee::Referee;
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
+use std::ops::Range;
+use std::time::Duration;
 
 /// The clock does not advance.
 const NOW: LocalTime = LocalTime::from_micros(1_000_000);
@@ -25,6 +27,10 @@ pub struct One {
     sent: Vec<(Addr, Msg)>,
     /// Whether the last handler has restarted the election timer.
     pub timer_reset: bool,
+    /// Whether it has restarted that timer without drawing a timeout from the configured range.
+    pub has_fixed_timeout: bool,
+    /// Whether it has sent another server a message before all of its writes were synced.
+    pub has_sent_early: bool,
     pending: Vec<Timer>,
     asked: u64,
     answers: Vec<Ret>,
@@ -34,6 +40,8 @@ pub struct One {
     behind_sync: VecDeque<Msg>,
     /// The number of syncs so far.
     pub syncs: usize,
+    /// The number of appends to a file so far.
+    pub appends: usize,
     /// The notes that the server has left in the trace.
     pub notes: Vec<String>,
 }
@@ -47,7 +55,9 @@ impl One {
     pub fn boot_from(me: Addr, cfg: Config, mut files: Files) -> One {
         let mut out = Output::default();
         let mut referee = Referee::appointed();
-        let raft = referee.boot(moment(me, NOW), &cfg, &mut files, &mut out);
+        let mut env = Recorder { files: &mut files, draws: Vec::new() };
+        let raft = referee.boot(moment(me, NOW), &cfg, &mut env, &mut out);
+        let draws = env.draws;
         let mut one = One {
             me,
             cfg,
@@ -56,15 +66,18 @@ impl One {
             files,
             sent: Vec::new(),
             timer_reset: false,
+            has_fixed_timeout: false,
+            has_sent_early: false,
             pending: Vec::new(),
             asked: 0,
             answers: Vec::new(),
             slow_disk: false,
             behind_sync: VecDeque::new(),
             syncs: 0,
+            appends: 0,
             notes: Vec::new(),
         };
-        one.settle(out);
+        one.settle(out, &draws);
         one
     }
 
@@ -96,13 +109,17 @@ impl One {
 
     fn input(&mut self, input: Input<Msg, Timer, Op>) {
         let (mut out, at) = (Output::default(), moment(self.me, NOW));
-        self.referee.step(&mut self.raft, at, &self.cfg, &mut self.files, input, &mut out);
-        self.settle(out);
+        let mut env = Recorder { files: &mut self.files, draws: Vec::new() };
+        self.referee.step(&mut self.raft, at, &self.cfg, &mut env, input, &mut out);
+        let draws = env.draws;
+        self.settle(out, &draws);
     }
 
-    fn settle(&mut self, out: Output<Raft>) {
+    fn settle(&mut self, out: Output<Raft>, draws: &[Range<Duration>]) {
         let anew = |change: &TimerChange<Timer>| matches!(change, TimerChange::Set(t, _) if same(t, &ELECTION));
         self.timer_reset = out.timers.iter().any(anew);
+        self.has_fixed_timeout = self.timer_reset && !draws.contains(&self.cfg.election_timeout);
+        self.has_sent_early = sends_early(&out, self.me);
         for change in out.timers {
             match change {
                 TimerChange::Set(timer, _) => self.pending.push(timer),
@@ -123,7 +140,9 @@ impl One {
                     waits = self.slow_disk;
                 }
                 Effect::Note(text) => self.notes.push(text),
-                Effect::Disk { .. } => {}
+                Effect::Disk { op, .. } => {
+                    self.appends += usize::from(matches!(op, DiskOp::Append(_)))
+                }
             }
         }
         for msg in own {
@@ -167,5 +186,50 @@ impl One {
     /// The view of the server.
     pub fn view(&self) -> View {
         self.raft.view(NOW)
+    }
+}
+
+/// Returns true if a message to another server comes before a write, or before that write's sync.
+fn sends_early(out: &Output<Raft>, me: Addr) -> bool {
+    let mut unsynced = BTreeSet::new();
+    let mut has_sent = false;
+    for effect in &out.effects {
+        match effect {
+            Effect::Disk { .. } if has_sent => return true,
+            Effect::Disk { file, .. } => _ = unsynced.insert(file),
+            Effect::Sync { file } => _ = unsynced.remove(file),
+            Effect::Send { to, .. } if *to != me && !unsynced.is_empty() => return true,
+            Effect::Send { to, .. } => has_sent |= *to != me,
+            _ => {}
+        }
+    }
+    false
+}
+
+/// Gives a handler its files, and records the ranges from which it draws a timeout.
+struct Recorder<'a> {
+    files: &'a mut Files,
+    draws: Vec<Range<Duration>>,
+}
+
+impl Env for Recorder<'_> {
+    fn read(&self, file: &str) -> Option<&[u8]> {
+        self.files.read(file)
+    }
+    fn list(&self, prefix: &str) -> Vec<String> {
+        self.files.list(prefix)
+    }
+    fn free_bytes(&self) -> u64 {
+        self.files.free_bytes()
+    }
+    fn apply(&mut self, file: &FileName, op: &DiskOp) {
+        self.files.apply(file, op);
+    }
+    fn choose(&mut self, n: u32) -> u32 {
+        self.files.choose(n)
+    }
+    fn within(&mut self, within: Range<Duration>) -> Duration {
+        self.draws.push(within.clone());
+        self.files.within(within)
     }
 }

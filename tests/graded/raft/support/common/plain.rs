@@ -4,6 +4,7 @@
 //! results don't depend on how the learner implements `PartialEq`, `Ord`, `Hash` or `Debug`. For
 //! example, `Some(Term(3))` is encoded as `[1, 3]`, and `None` as `[0]`.
 
+use super::{PROGRESS, STABLE_LEADER};
 use dist_raft::{
     AppendEntries, AppendResult, Appended, Command, Conflict, Entry, Index, InstallSnapshot, Known,
     KvRet, KvView, Membership, Msg, Payload, Refusal, RequestVote, Ret, Role, SnapshotResult,
@@ -16,8 +17,17 @@ use std::fmt::{self, Debug, Display};
 
 /// A value that can be encoded as numbers.
 pub trait Plain {
+    /// Whether this is the type of a reply to a client.
+    const IS_REPLY: bool = false;
+
     /// Appends the value's encoding to `to`.
     fn put(&self, to: &mut Vec<u64>);
+
+    /// If a test sees this value instead of the one that it wants, and that only means that the
+    /// cluster is stuck, returns the invariant to report.
+    fn stuck(&self) -> Option<&'static str> {
+        None
+    }
 }
 
 /// Returns true if the two values have the same encoding.
@@ -52,18 +62,26 @@ pub trait Compare {
 impl Compare for Test {
     #[track_caller]
     fn same<T: Plain + Debug>(&mut self, seen: T, wanted: T, message: impl Display) {
-        self.check(same(&seen, &wanted), describe_mismatch(message, &seen, &wanted));
+        let (is_same, text) = (same(&seen, &wanted), describe_mismatch(message, &seen, &wanted));
+        match seen.stuck() {
+            Some(invariant) => self.check_of(invariant, is_same, text),
+            None => self.check(is_same, text),
+        }
     }
 }
 
 impl<N: Node> Compare for Script<N> {
     #[track_caller]
     fn same<T: Plain + Debug>(&mut self, seen: T, wanted: T, message: impl Display) {
-        self.expect(same(&seen, &wanted), describe_mismatch(message, &seen, &wanted));
+        let (is_same, text) = (same(&seen, &wanted), describe_mismatch(message, &seen, &wanted));
+        match seen.stuck() {
+            Some(invariant) => self.expect_of(invariant, is_same, text),
+            None => self.expect(is_same, text),
+        }
     }
 }
 
-fn describe_mismatch(
+pub(super) fn describe_mismatch(
     message: impl Display,
     seen: &impl Debug,
     wanted: &impl Debug,
@@ -89,6 +107,10 @@ impl Debug for Leaders<'_> {
 impl Plain for Leaders<'_> {
     fn put(&self, to: &mut Vec<u64>) {
         self.0.put(to);
+    }
+
+    fn stuck(&self) -> Option<&'static str> {
+        self.0.is_empty().then_some(STABLE_LEADER)
     }
 }
 
@@ -128,8 +150,13 @@ macro_rules! structs {
 /// Implements [`Plain`] for enums, given as `Name { tag: Variant pattern [fields to encode] … }`.
 /// Variants that a learner adds all get the tag `u64::MAX`, so they never equal one of ours.
 macro_rules! enums {
-    ($($name:ident { $($number:literal: $variant:ident $fields:tt [$($value:ident)*])* })*) => {
+    (
+        replies: $is_reply:literal;
+        $($name:ident { $($number:literal: $variant:ident $fields:tt [$($value:ident)*])* })*
+    ) => {
         $(impl Plain for $name {
+            const IS_REPLY: bool = $is_reply;
+
             fn put(&self, to: &mut Vec<u64>) {
                 match self {
                     $($name::$variant $fields => {
@@ -166,6 +193,7 @@ structs! {
 }
 
 enums! {
+    replies: false;
     Role {
         0: Follower {} []
         1: PreCandidate {} []
@@ -209,6 +237,15 @@ enums! {
         6: LastVoter {} []
         7: TransferTimedOut {} []
     }
+    Known {
+        0: New {} []
+        1: Done (answer) [answer]
+        2: Old {} []
+    }
+}
+
+enums! {
+    replies: true;
     Ret {
         0: Committed { index, term, command } [index term command]
         1: Install { index, term, image } [index term image]
@@ -229,11 +266,6 @@ enums! {
         4: Changed {} []
         5: Transferred {} []
         6: Refused (reason) [reason]
-    }
-    Known {
-        0: New {} []
-        1: Done (answer) [answer]
-        2: Old {} []
     }
 }
 
@@ -285,6 +317,10 @@ impl<T: Plain> Plain for Option<T> {
     fn put(&self, to: &mut Vec<u64>) {
         self.as_slice().put(to);
     }
+
+    fn stuck(&self) -> Option<&'static str> {
+        (T::IS_REPLY && self.is_none()).then_some(PROGRESS)
+    }
 }
 
 impl<T: Plain> Plain for [T] {
@@ -305,6 +341,10 @@ impl<T: Plain, const N: usize> Plain for [T; N] {
 impl<T: Plain> Plain for Vec<T> {
     fn put(&self, to: &mut Vec<u64>) {
         self.as_slice().put(to);
+    }
+
+    fn stuck(&self) -> Option<&'static str> {
+        (T::IS_REPLY && self.is_empty()).then_some(PROGRESS)
     }
 }
 

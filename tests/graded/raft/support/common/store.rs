@@ -1,7 +1,8 @@
 //! Shared code for stages 4 to 6: the store's servers and clients.
 
 use super::{
-    Compare, FIVE, HEARTBEAT, MOMENT, Server, beat, cluster, has_timer, same, show, shown,
+    Compare, FIVE, HEARTBEAT, MOMENT, PROGRESS, Server, beat, cluster, has_timer, reply, same,
+    show, shown,
 };
 use dist_raft::{
     ClientId, Config, Kv, KvConfig, KvOp, KvRet, KvView, Msg, Raft, State, Timer, Update, View,
@@ -12,6 +13,7 @@ use node::{Addr, OpId};
 use sim::internal::WithoutDebug as _;
 use sim::internal::trace::in_words;
 use sim::{Ask, BandLabel, Checker, Label, Scenario, Script, Show, Turn, ms};
+use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -146,15 +148,16 @@ pub fn ask(w: &mut Shop, server: Addr, client: u64, seq: u64, text: &str) -> OpI
 pub fn append_at(w: &mut Shop, server: Addr, client: u64, seq: u64, text: &str) {
     let id = ask(w, server, client, seq, text);
     settle(w, server, id);
-    let answer = w.answer(id).cloned();
-    w.expect(
-        matches!(answer, Some(KvRet::Done(_))),
-        format!(
-            "S{} leads, but it answered the write of {text:?} with {answer}",
-            server.0,
-            answer = shown(&answer)
-        ),
-    );
+    is_done(w, server, id, format!("the write of {text:?}"));
+}
+
+/// Checks that the leader `server` has answered the write `id` with `Done`.
+#[track_caller]
+pub fn is_done(w: &mut Shop, server: Addr, id: OpId, request: impl Display) {
+    let answer = reply(w, server, id, &request);
+    let text = format!("{server} should lead, but it answered {request} with {answer:?}");
+    w.expect_of(PROGRESS, !matches!(answer, KvRet::NotLeader { .. }), &text);
+    w.expect(matches!(answer, KvRet::Done(_)), text);
 }
 
 /// Lets `server` work until `id` is answered, for at most six heartbeats.
@@ -170,19 +173,13 @@ pub fn settle(w: &mut Shop, server: Addr, id: OpId) {
     }
 }
 
-/// Reads `x` at `server`, and returns the response.
+/// Checks that reading `x` at `server` returns `wanted`. `read` describes that read.
 #[track_caller]
-pub fn look(w: &mut Shop, server: Addr) -> Option<KvRet> {
+pub fn reads(w: &mut Shop, server: Addr, wanted: Option<&str>, read: &str) {
     let id = w.op(server, get("x"));
     settle(w, server, id);
-    w.answer(id).cloned()
-}
-
-/// Checks that reading `x` at `server` returns `wanted`.
-#[track_caller]
-pub fn reads(w: &mut Shop, server: Addr, wanted: Option<&str>, why: &str) {
-    let seen = look(w, server);
-    w.same(seen, value(wanted), why);
+    let answer = reply(w, server, id, read);
+    w.same(Some(answer), value(wanted), read);
 }
 
 /// Returns a store's view, or an empty one if the server is down or in the middle of a step.
