@@ -6,7 +6,7 @@ use crate::trace::line_of;
 use node::driver::{
     self, Deed, Effect, Files, Input, Moment, Observation, Output, Start, TimerChange,
 };
-use node::{Addr, LocalTime, Node, OpId};
+use node::{Addr, LocalTime, OpId};
 use sim_trace::protocol::{EffectOrigin, Finding};
 use std::ops::Range;
 use std::panic::Location;
@@ -38,7 +38,7 @@ pub struct Call<'a, R: Rules> {
     /// Its view after the call.
     pub after: R::View,
     /// The effects in order, with file names as the node knows them.
-    pub effects: Vec<(Effect<R::Msg, R::Ret>, Line)>,
+    pub effects: Vec<(EffectOf<R>, Line)>,
     /// The timer changes in order.
     pub timers: Vec<(&'a TimerChange<R::Timer>, Line)>,
     /// The ranges that it passed to `set_timer_within`.
@@ -49,13 +49,16 @@ pub struct Call<'a, R: Rules> {
 
 enum Beginning<'a, R: Rules> {
     Boot(&'a Files),
-    Input(&'a Input<R::Msg, R::Timer, R::Op>),
+    Input(&'a InputOf<R>),
 }
 
-/// Boots a second copy of the node, and gives it an operation if there is one. Returns its view and
-/// its responses, or `None` if it panics.
-type Reboot<'a, R> = dyn Fn(&Files, Option<<R as Rules>::Op>) -> Option<(<R as Rules>::View, Vec<<R as Rules>::Ret>)>
-    + 'a;
+type InputOf<R> = Input<<R as Rules>::Msg, <R as Rules>::Timer, <R as Rules>::Op>;
+type EffectOf<R> = Effect<<R as Rules>::Msg, <R as Rules>::Ret>;
+
+/// Boots a second copy of the node, and gives it an input if there is one. Returns its view and its
+/// effects, or `None` if it panics.
+type Reboot<'a, R> =
+    dyn Fn(&Files, Option<InputOf<R>>) -> Option<(<R as Rules>::View, Vec<EffectOf<R>>)> + 'a;
 
 /// Shows `observation` to the `rules`.
 pub(super) fn judge<R: Rules, N: Follows<R>>(
@@ -106,8 +109,8 @@ pub(super) fn judge<R: Rules, N: Follows<R>>(
         timers: timers.collect(),
         draws,
         start,
-        reboot: &|files, op| {
-            panics::catch_expected(|| reboot::<N>(*at, cfg, files.clone(), op)).ok()
+        reboot: &|files, input| {
+            panics::catch_expected(|| reboot::<R, N>(*at, cfg, files.clone(), input)).ok()
         },
     });
 }
@@ -126,27 +129,18 @@ fn describe_origin((deed, place): (Deed, &'static Location<'static>)) -> EffectO
     }
 }
 
-fn reboot<N: Node>(
+fn reboot<R: Rules, N: Follows<R>>(
     at: Moment,
     cfg: &N::Config,
     mut files: Files,
-    op: Option<N::Op>,
-) -> (N::View, Vec<N::Ret>) {
+    input: Option<InputOf<R>>,
+) -> (N::View, Vec<EffectOf<R>>) {
     let mut out = Output::default();
     let mut node: N = driver::boot(at, cfg, &mut files, &mut out);
-    if let Some(op) = op {
-        let input = Input::Op(OpId::external(0), op);
+    if let Some(input) = input {
         driver::step(&mut node, at, cfg, &mut files, input, &mut out);
     }
-
-    let response = |effect| match effect {
-        Effect::Ret { ret, .. } => Some(ret),
-        _ => None,
-    };
-    (
-        node.view(at.now),
-        out.effects.into_iter().filter_map(response).collect(),
-    )
+    (node.view(at.now), out.effects)
 }
 
 impl<'a, R: Rules> Call<'a, R> {
@@ -159,7 +153,7 @@ impl<'a, R: Rules> Call<'a, R> {
     }
 
     /// Returns the input, or `None` for a boot.
-    pub fn input(&self) -> Option<&'a Input<R::Msg, R::Timer, R::Op>> {
+    pub fn input(&self) -> Option<&'a InputOf<R>> {
         match self.start {
             Beginning::Boot(_) => None,
             Beginning::Input(input) => Some(input),
@@ -216,9 +210,24 @@ impl<'a, R: Rules> Call<'a, R> {
         (self.reboot)(files, None).map(|(view, _)| view)
     }
 
+    /// Like [`Call::view_after_boot`], but the copy also handles `input`. Returns its view after that,
+    /// and all of its effects.
+    pub fn step_after_boot(
+        &self,
+        files: &Files,
+        input: InputOf<R>,
+    ) -> Option<(R::View, Vec<EffectOf<R>>)> {
+        (self.reboot)(files, Some(input))
+    }
+
     /// Like [`Call::view_after_boot`], but returns how the copy responds to `op`.
     pub fn responses_after_boot(&self, files: &Files, op: R::Op) -> Option<Vec<R::Ret>> {
-        (self.reboot)(files, Some(op)).map(|(_, responses)| responses)
+        let (_, effects) = self.step_after_boot(files, Input::Op(OpId::external(0), op))?;
+        let response = |effect| match effect {
+            Effect::Ret { ret, .. } => Some(ret),
+            _ => None,
+        };
+        Some(effects.into_iter().filter_map(response).collect())
     }
 
     /// Reports that the node broke `rule`. `deed` says what it did, as in "voted for n2 and n3".
