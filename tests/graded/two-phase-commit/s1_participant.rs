@@ -9,13 +9,12 @@ mod statements;
 
 use crate::support::*;
 use dist_commit::{
-    Action, CHECKPOINT_FILE, Cast, CastConfig, Decision, Gid, LOG_FILE, Msg, Op, Participant,
-    ParticipantConfig, Refused, Reply, Request, Ret, Vote,
+    Action, CHECKPOINT_FILE, Cast, CastConfig, Decision, Gid, LOG_FILE, Msg, Op, ParticipantConfig,
+    Refused, Reply, Request, Ret, Vote,
 };
-use node::driver::{self, Files, Input, Output};
-use node::{Node, OpId};
+use node::Node;
 use sim::explore::{Budget, Scope};
-use sim::{Ask, FaultKind, Faults, Kept, Scenario, Script, Test, Turn, grade, ms};
+use sim::{Ask, FaultKind, Faults, Kept, Scenario, Script, Test, Turn, ms};
 
 /// An upper bound on the effects of a bank's handler, including a checkpoint. If a handler has
 /// fewer, the crash comes after its last one.
@@ -39,6 +38,7 @@ fn a_transaction_is_committed() {
             votes(w, A, tx(1), Vote::Yes);
             commits(w, A, tx(1));
             holds(w, A, [90, 110], "after the commit");
+            commits(w, A, tx(1));
             let seen = does(w, tx(2), 1, &[on(A, 0, Action::Read), on(A, 1, Action::Read)]);
             w.expect_eq(seen, vec![Some(90), Some(110)], "what the next transaction reads");
         });
@@ -73,19 +73,10 @@ fn a_transaction_sees_its_own_changes() {
 #[test]
 fn an_account_has_one_writer() {
     grade("F-I6 HoldLocks", |t| {
-        t.script(&by_hand(&[A]), Promise::default(), |w| {
-            does(w, tx(1), 1, &[add(A, -10)]);
-            does(w, tx(2), 1, &[on(A, 1, Action::Add(7))]);
-            refuses(w, tx(2), 2, &[add(A, -20)], Refused::Locked);
-            votes(w, A, tx(1), Vote::Yes);
-            refuses(w, tx(3), 1, &[add(A, -20)], Refused::Locked);
-            commits(w, A, tx(1));
-            let left = does(w, tx(4), 1, &[add(A, -20), on(A, 1, Action::Add(20))]);
-            let text =
-                "the first transaction committed, and the rejected ones should have left no trace";
-            w.expect_eq(left, vec![Some(70), Some(120)], text);
-        });
         statements::every_change_locks(t);
+        statements::accounts_are_opened_and_closed(t);
+        model::other_messages_are_ignored(t);
+        model::all_work_follows_the_rules(t);
     });
 }
 
@@ -109,10 +100,9 @@ fn a_rejected_statement_doesnt_change_anything() {
                 holds(w, A, [99, 101], "after the next transaction");
             });
         }
-        statements::accounts_are_opened_and_closed(t);
+        statements::a_lock_lasts_until_the_commit(t);
         statements::each_step_runs_once(t);
         statements::a_row_names_the_last_writer(t);
-        model::other_messages_are_ignored(t);
     });
 }
 
@@ -188,11 +178,11 @@ fn a_prepared_transaction_keeps_its_locks() {
             commits(w, A, tx(2));
             holds(w, A, [80, 100], "after the commit");
         });
+        server::every_operation_gets_its_reply(t);
         for log_limit in [1 << 20, 0] {
             a_label_survives(t, log_limit);
         }
         crashes::an_abort_stays_an_abort(t);
-        server::every_operation_gets_its_reply(t);
         server::a_transaction_sees_its_accounts(t);
         server::a_label_changes_nothing_else(t);
     });
@@ -201,16 +191,12 @@ fn a_prepared_transaction_keeps_its_locks() {
 /// Checks that the label that a server stored with a transaction survives a restart, whether it's
 /// in the log or in a checkpoint.
 fn a_label_survives(t: &mut Test, log_limit: u64) {
-    let (cfg, mut files) = (ParticipantConfig { log_limit, ..bank_config(1, A) }, Files::default());
-    let mut out = Output::default();
-    let mut bank: Participant = driver::boot(moment(A), &cfg, &mut files, &mut out);
-    let change = Input::Op(OpId::inner(1), (tx(1), work(1, &[add(A, -10)])));
-    driver::step(&mut bank, moment(A), &cfg, &mut files, change, &mut out);
-    bank.label(tx(1), "payroll 2026-12");
-    let vote = Input::Op(OpId::inner(2), (tx(1), prepare()));
-    driver::step(&mut bank, moment(A), &cfg, &mut files, vote, &mut out);
-    let next: Participant = driver::boot(moment(A), &cfg, &mut files, &mut out);
-    let branches = next.view(moment(A).now).branches;
+    let mut served = Served::boot(ParticipantConfig { log_limit, ..bank_config(1, A) });
+    served.op(1, tx(1), work(1, &[add(A, -10)]));
+    served.bank.label(tx(1), "payroll 2026-12");
+    served.op(2, tx(1), prepare());
+    served.restart();
+    let branches = served.bank.view(moment(A).now).branches;
     let labels: Vec<&str> = branches.iter().map(|branch| branch.label.as_str()).collect();
     t.check_eq(
         labels,
@@ -246,8 +232,6 @@ fn an_acknowledged_commit_survives() {
             });
         }
         statements::a_late_decision_changes_nothing(t);
-        crashes::every_crash_of_a_history(t);
-        crashes::a_short_log_stays_short(t);
         a_damaged_record_stops_the_bank(t, true);
         model::every_restart_finds_the_same(t, 1 << 20);
     });
@@ -362,6 +346,8 @@ fn a_checkpoint_doesnt_lose_or_repeat_anything() {
             );
             w.expect(last < first + 400, text);
         });
+        crashes::every_crash_of_a_history(t);
+        crashes::a_short_log_stays_short(t);
         crashes::every_kind_of_record_counts(t);
         crashes::a_checkpoint_keeps_no_aborted_promise(t);
         crashes::a_damaged_checkpoint_in_the_log_stops_the_bank(t);

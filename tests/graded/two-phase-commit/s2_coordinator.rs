@@ -20,7 +20,7 @@ use dist_commit::{
 };
 use node::{Addr, OpId};
 use sim::explore::{Budget, Scope};
-use sim::{FaultKind, Faults, Script, grade, ms};
+use sim::{FaultKind, Faults, Script, ms};
 use std::collections::BTreeSet;
 
 /// Returns the checkers for the invariants that must hold in every run.
@@ -35,6 +35,7 @@ fn a_transfer_is_committed_at_both_banks() {
             let id = w.op(COORDINATOR, transfer(A, B, 10));
             w.run_for(MOMENT);
 
+            answered(w, id, "both banks can commit");
             let rows = match w.answer(id) {
                 Some(Ret::Committed { rows, .. }) => rows.clone(),
                 _ => Vec::new(),
@@ -46,11 +47,7 @@ fn a_transfer_is_committed_at_both_banks() {
                 "the client should be told `Committed`, with a row for each statement (bank, \
                  balance)",
             );
-            w.expect_eq(
-                money(w, &[A, B]),
-                vec![90, 110],
-                "balances after a transfer of 10 from A to B",
-            );
+            expect_money(w, &[A, B], &[90, 110], "balances after a transfer of 10 from A to B");
         });
     });
 }
@@ -61,6 +58,7 @@ fn a_rejected_statement_aborts_the_transaction_at_all_banks() {
         t.script(&coordinated(2, &[A, B]), Agreement::default(), |w| {
             let refused = w.op(COORDINATOR, Op::Run(vec![add(A, 200), add(B, -200)]));
             w.run_for(MOMENT);
+            answered(w, refused, "B has to reject its work");
             let reason = match w.answer(refused) {
                 Some(Ret::Aborted { why, .. }) => why.clone(),
                 _ => None,
@@ -70,15 +68,15 @@ fn a_rejected_statement_aborts_the_transaction_at_all_banks() {
                 Some(Refused::Overdrawn),
                 "B has 100 and can't give 200 to A. The reason for the abort",
             );
-            w.expect_eq(money(w, &[A, B]), vec![100, 100], "balances after the abort");
-            w.expect(is_free(w, A), "A did its work, so it should be told about the abort");
+            expect_money(w, &[A, B], &[100, 100], "balances after the abort");
+            w.expect_of(
+                RESOLVE,
+                is_free(w, A),
+                "A did its work, so it should be told about the abort",
+            );
 
             succeeds(w, transfer(A, B, 10), "no other transaction is running");
-            w.expect_eq(
-                money(w, &[A, B]),
-                vec![90, 110],
-                "balances after a transfer of 10 from A to B",
-            );
+            expect_money(w, &[A, B], &[90, 110], "balances after a transfer of 10 from A to B");
         });
     });
 }
@@ -98,12 +96,13 @@ fn one_no_vote_aborts_the_transaction() {
             w.delay(B, COORDINATOR, ms(3));
             let id = w.op(COORDINATOR, transfer(A, B, 10));
             w.run_for(MOMENT);
-            w.expect(
-                is_aborted(w, id),
+            expect_abort(
+                w,
+                id,
                 "A voted yes and then B voted no, so the client should be told `Aborted`",
             );
-            w.expect_eq(money(w, &[A, B]), vec![105, 100], "balances after the aborted transfer");
-            w.expect(is_free(w, A), "A voted yes, so it should be told the decision");
+            expect_money(w, &[A, B], &[105, 100], "balances after the aborted transfer");
+            w.expect_of(RESOLVE, is_free(w, A), "A voted yes, so it should be told the decision");
 
             let both_banks = BTreeSet::from([A, B]);
             let lists_both = |msg: &Msg| match msg {
@@ -131,16 +130,15 @@ fn a_commit_needs_every_participants_vote() {
             w.crash(B);
             w.restart(B);
             w.run_for(MOMENT);
-            w.expect(
-                is_aborted(w, id),
-                "B lost its work in a crash, so the transfer should be aborted",
-            );
-            w.expect_eq(
-                money(w, &[A, B]),
-                vec![90, 110],
+            expect_abort(w, id, "B lost its work in a crash, so the transfer should be aborted");
+            expect_money(
+                w,
+                &[A, B],
+                &[90, 110],
                 "only the first transfer should be committed. Balances",
             );
         });
+        votes::only_a_yes_needs_the_commit(t);
         clients::each_job_runs_once(t);
         clients::no_copy_passes_for_another_reply(t);
     });
@@ -163,13 +161,15 @@ fn a_vote_counts_once() {
 
             w.release(C, COORDINATOR);
             w.run_for(MOMENT);
-            w.expect(
-                is_committed(w, id),
+            expect_commit(
+                w,
+                id,
                 "all three banks voted yes, so the transaction should be committed",
             );
-            w.expect_eq(
-                money(w, &[A, B, C]),
-                vec![80, 110, 110],
+            expect_money(
+                w,
+                &[A, B, C],
+                &[80, 110, 110],
                 "balances after moving 20 from A to the other two",
             );
         });
@@ -199,25 +199,23 @@ fn a_missing_vote_counts_as_a_no() {
             let (first, gid) = commits_with_client(w);
             w.run_for(patience - ms(10));
             client_votes(w, gid, Vote::Yes);
-            w.expect(
-                is_committed(w, first),
+            expect_commit(
+                w,
+                first,
                 "the last vote arrived within `patience`, so the transaction should be committed",
             );
 
             let (second, gid) = commits_with_client(w);
             w.run_for(patience + ms(20));
-            w.expect(
-                is_aborted(w, second),
+            expect_abort(
+                w,
+                second,
                 "one vote didn't arrive within `patience`, so the transaction should be aborted",
             );
-            w.expect(is_free(w, A), "A voted yes, so it should be told the decision");
+            w.expect_of(RESOLVE, is_free(w, A), "A voted yes, so it should be told the decision");
 
             client_votes(w, gid, Vote::Yes);
-            w.expect_eq(
-                money(w, &[A]),
-                vec![90],
-                "a vote after the decision shouldn't change A's balance",
-            );
+            expect_money(w, &[A], &[90], "a vote after the decision shouldn't change A's balance");
             operator_ends(w, gid, &[A]);
         });
 
@@ -260,25 +258,24 @@ fn no_two_transactions_have_the_same_id() {
             let (first, gid) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
             w.drop_next(COORDINATOR, B, 1);
             w.run_for(MOMENT);
-            w.expect(
-                is_committed(w, first),
-                "both banks voted yes, so the transfer should be committed",
-            );
+            expect_commit(w, first, "both banks voted yes, so the transfer should be committed");
 
             for _ in 0..3 {
                 restarts(w, COORDINATOR);
                 let second = w.op(COORDINATOR, transfer(A, B, 10));
                 w.run_for(MOMENT);
-                w.expect(
-                    is_aborted(w, second),
+                expect_abort(
+                    w,
+                    second,
                     "the first transfer still locks B's account, so the next one should be aborted",
                 );
             }
 
             operator_ends(w, gid, &[A, B]);
-            w.expect_eq(
-                money(w, &[A, B]),
-                vec![90, 110],
+            expect_money(
+                w,
+                &[A, B],
+                &[90, 110],
                 "only the first transfer should be committed. Balances",
             );
         });
@@ -292,24 +289,22 @@ fn a_decision_is_final() {
             let (id, gid) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
             w.cut_link(COORDINATOR, B);
             w.run_for(MOMENT);
-            w.expect(
-                is_committed(w, id),
-                "both banks voted yes, so the transfer should be committed",
-            );
+            expect_commit(w, id, "both banks voted yes, so the transfer should be committed");
 
             w.heal();
             w.run_for(ms(1_000));
             operator_ends(w, gid, &[A, B]);
-            w.expect_eq(
-                money(w, &[A, B]),
-                vec![90, 110],
+            expect_money(
+                w,
+                &[A, B],
+                &[90, 110],
                 "balances a second after the transfer was committed",
             );
         });
         clients::an_abort_only_ends_what_is_undecided(t);
         clients::half_of_a_run_is_not_committed(t);
         states::only_an_open_transaction_is_committed(t);
-        states::every_abort_is_complete(t);
+        states::every_abort_is_complete(t, false);
     });
 }
 
@@ -323,6 +318,7 @@ fn a_restart_reads_every_decision() {
         clients::a_lost_transaction_is_not_committed(t);
         states::a_transaction_is_listed_from_its_start(t);
         states::each_request_is_sent_once(t);
+        states::every_abort_is_complete(t, true);
     });
 }
 
@@ -332,8 +328,9 @@ fn a_participant_that_only_read_doesnt_need_the_decision() {
         t.script(&coordinated(2, &[A]), always(), |w| {
             let (id, gid) = commits_with_client(w);
             client_votes(w, gid, Vote::ReadOnly);
-            w.expect(
-                is_committed(w, id),
+            expect_commit(
+                w,
+                id,
                 "A voted yes and the client voted `ReadOnly`, so the transaction should be \
                  committed",
             );
@@ -345,8 +342,9 @@ fn a_participant_that_only_read_doesnt_need_the_decision() {
             let id = w.op(COORDINATOR, Op::Commit(gid, BTreeSet::from([CLIENT])));
             w.run_for(ms(5));
             client_votes(w, gid, Vote::ReadOnly);
-            w.expect(
-                is_committed(w, id),
+            expect_commit(
+                w,
+                id,
                 "the only participant voted `ReadOnly`, so the transaction should be committed",
             );
             let writes = w.count_syncs(COORDINATOR) - before;
@@ -374,8 +372,9 @@ fn a_commit_costs_few_messages_and_writes() {
                 let jobs = banks.iter().map(|bank| add(*bank, 1)).collect();
                 let id = w.op(COORDINATOR, Op::Run(jobs));
                 w.run_until(ms(100), |w| w.answer(id).is_some());
-                w.expect(
-                    is_committed(w, id),
+                expect_commit(
+                    w,
+                    id,
                     "all banks can commit, so the transaction should be committed",
                 );
 
@@ -431,7 +430,7 @@ fn run_until_prepare_is_sent(w: &mut Script<Cast>) -> Gid {
     let before = w.count_sent(COORDINATOR, B, is_prepare);
     let (_, gid) = starts(w, transfer(A, B, 10));
     let asked = w.run_until(MOMENT, |w| w.count_sent(COORDINATOR, B, is_prepare) > before);
-    w.expect(asked, "all work is done, so B should be asked for its vote");
+    w.expect_of(RESOLVE, asked, "all work is done, so B should be asked for its vote");
     gid
 }
 
@@ -459,10 +458,7 @@ fn every_order_of_events_around_a_restart() {
             let (id, _) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
             w.hold(COORDINATOR, B);
             w.run_for(MOMENT);
-            w.expect(
-                is_committed(w, id),
-                "both banks voted yes, so the transfer should be committed",
-            );
+            expect_commit(w, id, "both banks voted yes, so the transfer should be committed");
 
             w.crash(COORDINATOR);
             let budget = Budget { fires: 1, ..Budget::NONE };

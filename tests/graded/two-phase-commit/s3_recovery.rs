@@ -12,11 +12,16 @@ use dist_commit::{
 };
 use node::Addr;
 use sim::explore::{Budget, Scope};
-use sim::{Faults, Kept, Scenario, Script, Strike, grade, ms};
+use sim::{Faults, Kept, Scenario, Script, Strike, ms};
 use std::time::Duration;
 
 /// Returns the checkers for the invariants that must hold in every run.
 fn always() -> (Agreement, Validity, ClientTruth, Promise, SafeForget) {
+    Default::default()
+}
+
+/// Like [`always`], for a test that isn't about when the coordinator forgets a commit.
+fn before_forgetting() -> (Agreement, Validity, ClientTruth, Promise) {
     Default::default()
 }
 
@@ -42,16 +47,8 @@ fn a_commit_is_forgotten_once_all_participants_know_about_it() {
     grade("F-I9 SafeForget", |t| {
         t.script(&coordinated(3, &[A, B]), Agreement::default(), |w| {
             succeeds(w, transfer(A, B, 10), "both banks can commit");
-            w.expect_eq(
-                money(w, &[A, B]),
-                vec![90, 110],
-                "balances after a transfer of 10 from A to B",
-            );
-            w.expect_eq(
-                unfinished(w),
-                Vec::new(),
-                "both banks acknowledged the commit. What the coordinator still has in `committed`",
-            );
+            expect_money(w, &[A, B], &[90, 110], "balances after a transfer of 10 from A to B");
+            has_forgotten(w, "both banks acknowledged the commit");
 
             let before = count(w, &[A, B], is_decision);
             w.run_for(ms(1_000));
@@ -69,10 +66,7 @@ fn a_bank_in_doubt_waits_for_the_decision() {
             w.cut_link(COORDINATOR, B);
             w.cut_link(A, B);
             w.run_for(MOMENT);
-            w.expect(
-                is_committed(w, id),
-                "both banks voted yes, so the transfer should be committed",
-            );
+            expect_commit(w, id, "both banks voted yes, so the transfer should be committed");
 
             w.run_for(questions());
             let still_prepared = promises(w, B).contains(&gid);
@@ -83,9 +77,10 @@ fn a_bank_in_doubt_waits_for_the_decision() {
 
             w.heal();
             w.run_for(questions());
-            w.expect_eq(
-                money(w, &[A, B]),
-                vec![90, 110],
+            expect_money(
+                w,
+                &[A, B],
+                &[90, 110],
                 "B is reachable again, so it should learn of the commit. Balances",
             );
         });
@@ -102,7 +97,8 @@ fn a_transaction_without_a_vote_is_aborted_after_a_timeout() {
             w.crash(COORDINATOR);
             w.run_for(silence() * 2);
             for bank in [A, B] {
-                w.expect(
+                w.expect_of(
+                    RESOLVE,
                     is_free(w, bank),
                     format!(
                         "{bank} hasn't voted and the coordinator is down, so the bank should \
@@ -110,9 +106,10 @@ fn a_transaction_without_a_vote_is_aborted_after_a_timeout() {
                     ),
                 );
             }
-            w.expect_eq(
-                money(w, &[A, B]),
-                vec![90, 110],
+            expect_money(
+                w,
+                &[A, B],
+                &[90, 110],
                 "only the first transfer should be committed. Balances",
             );
         });
@@ -133,10 +130,7 @@ fn a_commit_is_remembered_until_the_last_acknowledgment() {
                 let (id, _) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
                 w.cut_link(COORDINATOR, B);
                 w.run_for(MOMENT);
-                w.expect(
-                    is_committed(w, id),
-                    "both banks voted yes, so the transfer should be committed",
-                );
+                expect_commit(w, id, "both banks voted yes, so the transfer should be committed");
 
                 w.crash(B);
                 if restart_coordinator {
@@ -148,9 +142,10 @@ fn a_commit_is_remembered_until_the_last_acknowledgment() {
                 w.cut_link(A, B);
                 w.restart(B);
                 w.run_for(questions());
-                w.expect_eq(
-                    money(w, &[A, B]),
-                    vec![90, 110],
+                expect_money(
+                    w,
+                    &[A, B],
+                    &[90, 110],
                     "A acknowledged the commit, and B should learn of it after being down for 10 \
                      s. Balances",
                 );
@@ -164,7 +159,7 @@ fn a_commit_is_remembered_until_the_last_acknowledgment() {
 #[test]
 fn an_inquiry_doesnt_decide_anything() {
     grade("F-I1 Agreement", |t| {
-        t.script(&manual(coordinated(3, &[A, B])), always(), |w| {
+        t.script(&manual(coordinated(3, &[A, B])), before_forgetting(), |w| {
             let (id, gid) = all_work(w, transfer(A, B, 10), B);
             w.hold(B, COORDINATOR);
             w.run_for(MOMENT);
@@ -180,15 +175,8 @@ fn an_inquiry_doesnt_decide_anything() {
 
             w.release(B, COORDINATOR);
             w.run_for(MOMENT);
-            w.expect(
-                is_committed(w, id),
-                "both votes arrived, so the transfer should be committed",
-            );
-            w.expect_eq(
-                money(w, &[A, B]),
-                vec![90, 110],
-                "balances after a transfer of 10 from A to B",
-            );
+            expect_commit(w, id, "both votes arrived, so the transfer should be committed");
+            expect_money(w, &[A, B], &[90, 110], "balances after a transfer of 10 from A to B");
         });
     });
 }
@@ -205,7 +193,7 @@ fn a_crashed_coordinator_presumes_abort() {
             let both_prepared =
                 |w: &Script<Cast>| [A, B].iter().all(|bank| promises(w, *bank).contains(&gid));
             let ready = w.run_until(MOMENT, both_prepared);
-            w.expect(ready, "A and B should be asked to prepare, and vote yes");
+            w.expect_of(RESOLVE, ready, "A and B should be asked to prepare, and vote yes");
 
             w.crash(COORDINATOR);
             w.crash(C);
@@ -213,13 +201,15 @@ fn a_crashed_coordinator_presumes_abort() {
             w.restart(COORDINATOR);
             w.run_for(questions());
             let free = [A, B, C].iter().all(|bank| is_free(w, *bank));
-            w.expect(
+            w.expect_of(
+                RESOLVE,
                 free,
                 "the coordinator is back, so A and B should learn how the transaction ended",
             );
-            w.expect_eq(
-                money(w, &[A, B, C]),
-                vec![90, 110, 100],
+            expect_money(
+                w,
+                &[A, B, C],
+                &[90, 110, 100],
                 "bank C lost its work, so the second transaction should be aborted everywhere. \
                  Balances",
             );
@@ -228,8 +218,8 @@ fn a_crashed_coordinator_presumes_abort() {
             w.run_for(MOMENT);
         });
         inquiries::inquiries_do_not_keep_a_bank_from_asking(t);
-        inquiries::only_its_own_requests_end_a_silence(t);
-        inquiries::a_bank_keeps_asking(t);
+        inquiries::a_lost_abort_is_asked_for(t);
+        inquiries::a_commit_is_never_called_aborted(t, inquiries::committed_for_the_client);
     });
 }
 
@@ -240,16 +230,14 @@ fn banks_tell_each_other_the_decision() {
             let (id, _) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
             w.cut_link(COORDINATOR, B);
             w.run_for(MOMENT);
-            w.expect(
-                is_committed(w, id),
-                "both banks voted yes, so the transfer should be committed",
-            );
+            expect_commit(w, id, "both banks voted yes, so the transfer should be committed");
 
             w.crash(COORDINATOR);
             w.run_for(questions());
-            w.expect_eq(
-                money(w, &[A, B]),
-                vec![90, 110],
+            expect_money(
+                w,
+                &[A, B],
+                &[90, 110],
                 "the coordinator is down, but B can ask A, which has committed. Balances",
             );
         });
@@ -262,7 +250,8 @@ fn banks_tell_each_other_the_decision() {
 
             w.fire(A, &Timer::Silence(gid));
             w.run_for(MOMENT);
-            w.expect(
+            w.expect_of(
+                RESOLVE,
                 is_free(w, A) && is_free(w, B),
                 "A is in doubt and asks B, which hasn't voted and can still force an abort, so \
                  both should unlock",
@@ -270,13 +259,15 @@ fn banks_tell_each_other_the_decision() {
 
             w.release(COORDINATOR, B);
             w.run_for(MOMENT);
-            w.expect(
-                is_aborted(w, id),
+            expect_abort(
+                w,
+                id,
                 "B was asked to prepare and has to vote no, so the transfer should be aborted",
             );
-            w.expect_eq(
-                money(w, &[A, B]),
-                vec![90, 110],
+            expect_money(
+                w,
+                &[A, B],
+                &[90, 110],
                 "only the first transfer should be committed. Balances",
             );
         });
@@ -308,11 +299,7 @@ fn a_bank_doesnt_guess_the_decision() {
 
             w.heal();
             w.run_for(questions());
-            w.expect_eq(
-                money(w, &[A, B]),
-                vec![95, 110],
-                "B should have learned of the commit. Balances",
-            );
+            expect_money(w, &[A, B], &[95, 110], "B should have learned of the commit. Balances");
         });
 
         inquiries::a_bank_is_asked_twice(t);
@@ -322,7 +309,7 @@ fn a_bank_doesnt_guess_the_decision() {
 #[test]
 fn without_the_coordinator_prepared_transactions_are_blocked() {
     grade("F-I6 HoldLocks", |t| {
-        t.script(&coordinated(3, &[A, B]), always(), |w| {
+        t.script(&coordinated(3, &[A, B]), before_forgetting(), |w| {
             let (_, gid) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
             w.crash(COORDINATOR);
             w.run_for(questions());
@@ -347,7 +334,8 @@ fn without_the_coordinator_prepared_transactions_are_blocked() {
 
             w.restart(COORDINATOR);
             w.run_for(questions());
-            w.expect(
+            w.expect_of(
+                RESOLVE,
                 is_free(w, A) && is_free(w, B),
                 "the coordinator is back, so both banks should end the transaction",
             );
@@ -369,7 +357,7 @@ fn four_transfers(w: &mut Script<Cast>) -> Vec<(Gid, Outcome)> {
         if n == 3 {
             let (id, gid) = starts(w, transfer(A, B, 1_000));
             w.run_for(MOMENT);
-            w.expect(is_aborted(w, id), "A has less than 1000, so the transfer should be aborted");
+            expect_abort(w, id, "A has less than 1000, so the transfer should be aborted");
             transfers.push((gid, Outcome::Aborted));
         }
         transfers
@@ -420,7 +408,7 @@ fn a_late_client_is_told_the_truth() {
         }
 
         forgetting::only_what_was_dropped_is_unknown(t);
-        inquiries::a_commit_is_never_called_aborted(t);
+        inquiries::a_commit_is_never_called_aborted(t, committed_without_the_client);
         forgetting::an_abandoned_transaction_is_aborted(t);
     });
 }
@@ -439,17 +427,15 @@ fn a_shorter_log_contains_the_same_decisions() {
                 let (id, gid) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
                 w.cut_link(COORDINATOR, B);
                 w.run_for(MOMENT);
-                w.expect(
-                    is_committed(w, id),
-                    "both banks voted yes, so the transfer should be committed",
-                );
+                expect_commit(w, id, "both banks voted yes, so the transfer should be committed");
 
                 w.crash(B);
                 restarts(w, COORDINATOR);
                 let (deposit, deposit_gid) = starts(w, Op::Run(vec![add(A, 5)]));
                 w.run_until(MOMENT, |w| w.answer(deposit).is_some());
-                w.expect(
-                    is_committed(w, deposit),
+                expect_commit(
+                    w,
+                    deposit,
                     "A is the only participant and can commit, so the deposit should be committed",
                 );
 
@@ -467,9 +453,10 @@ fn a_shorter_log_contains_the_same_decisions() {
                 w.cut_link(A, B);
                 w.restart(B);
                 w.run_for(questions());
-                w.expect_eq(
-                    money(w, &[A, B]),
-                    vec![95, 110],
+                expect_money(
+                    w,
+                    &[A, B],
+                    &[95, 110],
                     "B should learn of the commit from the coordinator. Balances",
                 );
                 let past = see_coordinator(w).past;
@@ -539,8 +526,9 @@ fn presumed_abort_costs_few_messages_and_writes() {
                 let before = forced_writes(w, &banks);
                 let (id, _) = starts(w, deposit_everywhere());
                 w.run_for(MOMENT);
-                w.expect(
-                    is_aborted(w, id),
+                expect_abort(
+                    w,
+                    id,
                     format!("{no_voter} voted no, so the transaction should be aborted"),
                 );
 
@@ -572,8 +560,6 @@ fn presumed_abort_costs_few_messages_and_writes() {
                 );
             });
         }
-
-        inquiries::a_lost_abort_is_asked_for(t);
     });
 }
 
@@ -620,7 +606,7 @@ fn every_order_of_events_around_a_crash() {
             let before = w.count_sent(COORDINATOR, B, is_prepare);
             starts(w, transfer(A, B, 10));
             let asked = w.run_until(MOMENT, |w| w.count_sent(COORDINATOR, B, is_prepare) > before);
-            w.expect(asked, "all work is done, so B should be asked for its vote");
+            w.expect_of(RESOLVE, asked, "all work is done, so B should be asked for its vote");
 
             let two_timeouts = Budget { fires: 2, ..Budget::NONE };
             for budget in [ONE_CRASH, two_timeouts] {
@@ -638,10 +624,7 @@ fn every_order_of_events_around_a_crash() {
             let (id, _) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
             w.cut_link(COORDINATOR, B);
             w.run_for(MOMENT);
-            w.expect(
-                is_committed(w, id),
-                "both banks voted yes, so the transfer should be committed",
-            );
+            expect_commit(w, id, "both banks voted yes, so the transfer should be committed");
 
             restarts(w, COORDINATOR);
             w.run_for(MOMENT);

@@ -10,7 +10,7 @@ use crate::support::*;
 use dist_commit::{Action, Cast, Job, Msg, Op, Refused, Reply, Request, Ret, Vote, audit};
 use node::{Addr, OpId};
 use sim::explore::Scope;
-use sim::{Ask, Faults, Scenario, Script, grade, ms};
+use sim::{Ask, Faults, Scenario, Script, ms};
 
 /// The sum of all balances at two banks.
 const TOTAL: i64 = 4 * START;
@@ -36,6 +36,7 @@ fn committed_balances(w: &Script<Cast>, id: OpId) -> Option<Vec<(Addr, Option<i6
 fn sum_of(w: &mut Script<Cast>, jobs: Vec<Job>, what: &str) -> i64 {
     let id = w.op(COORDINATOR, Op::Run(jobs));
     w.run_until(ms(1_000), |w| w.answer(id).is_some());
+    answered(w, id, format!("{what} should be committed within 1 s"));
     let rows = committed_balances(w, id);
     w.expect(
         rows.is_some(),
@@ -54,7 +55,7 @@ fn prepares_a_transfer(w: &mut Script<Cast>) -> OpId {
     let id = w.op(COORDINATOR, transfer(A, B, 10));
     let ready = |w: &Script<Cast>| [A, B].iter().all(|bank| promises(w, *bank).len() == 1);
     let both = w.run_until(ms(50), ready);
-    w.expect(both, "both banks should have voted yes on the transfer");
+    w.expect_of(RESOLVE, both, "both banks should have voted yes on the transfer");
     id
 }
 
@@ -72,6 +73,7 @@ fn an_audit_reads_every_account_once() {
             let all = all_accounts(&[A, B]);
             let id = w.op(COORDINATOR, Op::Run(audit(&all)));
             w.run_for(ms(50));
+            answered(w, id, "nothing is in the audit's way");
             let answer = w.answer(id).cloned();
             let Some(Ret::Committed { rows, .. }) = &answer else {
                 w.expect(
@@ -135,6 +137,7 @@ fn an_audit_waits_for_a_transfer() {
 
             w.release(COORDINATOR, B);
             w.run_for(ms(30));
+            answered(w, id, "the commit has reached B, so the reader can go on");
             let rows = committed_balances(w, id).unwrap_or_default();
             let sum: i64 = rows.iter().filter_map(|(_, balance)| *balance).sum();
             w.expect_eq(sum, TOTAL, "the total that the reader saw after the commit");
@@ -482,7 +485,7 @@ fn every_order_of_events_in_a_transfer_and_an_audit() {
         t.script(&manual(locking()), sums(), |w| {
             w.op(COORDINATOR, transfer(A, B, 10));
             let asked = w.run_until(ms(50), |w| w.count_sent(COORDINATOR, B, is_prepare) > 0);
-            w.expect(asked, "the coordinator should ask both banks for their votes");
+            w.expect_of(RESOLVE, asked, "the coordinator should ask both banks for their votes");
             w.explore(&scope);
         });
 

@@ -9,7 +9,7 @@ use dist_commit::{
     UNDEFINED_OBJECT, Vote, gid_of, name_of,
 };
 use node::Addr;
-use sim::{FaultKind, Faults, Script, grade, ms};
+use sim::{FaultKind, Faults, Script, ms};
 
 const SERVERS: [Addr; 2] = [SERVER_A, SERVER_B];
 
@@ -18,13 +18,14 @@ fn a_transfer_between_two_databases() {
     grade("F-I1 Agreement", |t| {
         t.script(&over_databases(SERVERS), (), |w| {
             succeeds(w, transfer(A, B, 10), "both databases can prepare it");
+            let left = prepared_on(w, &SERVERS);
+            let text = format!("the transfer is committed, but {left:?} are still prepared");
+            w.expect_of(RESOLVE, left.is_empty(), text);
             w.expect_eq(
                 money_behind(w, SERVERS),
                 [90, 110],
                 "balances after a transfer of 10 from A to B",
             );
-            let still_prepared = prepared_on(w, &SERVERS);
-            w.expect_eq(still_prepared, Vec::new(), "transactions that are still prepared");
         });
     });
 }
@@ -159,6 +160,11 @@ fn a_transaction_that_cant_be_prepared_gets_a_no_vote() {
                 let text =
                     format!("the driver's vote after the database replied {result:?} ({reason})");
                 let reply = vote_after(w, n, result);
+                w.expect_of(
+                    RESOLVE,
+                    reply.is_some(),
+                    "the driver didn't answer the request to prepare",
+                );
                 w.expect_eq(reply, Some(Reply::Vote(vote)), &text);
 
                 let reply = ask(w, A, tx(n), prepare());

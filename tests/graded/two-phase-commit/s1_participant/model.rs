@@ -18,6 +18,15 @@ pub fn every_request_follows_the_rules(t: &mut Test) {
     runs(t, 1 << 20, Run::sends);
 }
 
+/// Like [`every_request_follows_the_rules`], for a bank that can't vote or finish yet.
+pub fn all_work_follows_the_rules(t: &mut Test) {
+    runs(t, 1 << 20, |run, w, gid, request| {
+        if matches!(request, Request::Work { .. }) {
+            run.sends(w, gid, request);
+        }
+    });
+}
+
 /// Checks how many syncs each request costs.
 pub fn no_request_syncs_too_often(t: &mut Test) {
     runs(t, 1 << 20, Run::counts_syncs);
@@ -242,6 +251,9 @@ impl Run {
     fn sends(&mut self, w: &mut Script<Cast>, gid: Gid, request: Request) {
         let (wanted, rule) = self.model.handle(gid, &request);
         let reply = ask(w, A, gid, request);
+        if wanted.is_some() {
+            replied(w, reply.is_some(), &format!("the last request for {gid}"));
+        }
         w.expect_eq(reply, wanted, format!("{rule}. The reply to the last request for {gid}"));
         let text = format!("{rule}. The bank after the last request for {gid}");
         w.expect_eq(describe_bank(w), self.model.describe(), text);
@@ -299,7 +311,7 @@ impl Run {
 
 /// Checks that a bank of this stage only reacts to requests.
 pub fn other_messages_are_ignored(t: &mut Test) {
-    t.script(&by_hand(&[A]), (), |w| {
+    t.script(&by_hand(&[A]).success(has_rows), (), |w| {
         does(w, tx(1), 1, &[add(A, -10)]);
         for msg in [Msg::Inquiry(tx(1)), Msg::Reply(tx(1), Reply::Finished(Decision::Commit))] {
             w.op(CLIENT, Op::Say(A, msg));
@@ -308,6 +320,6 @@ pub fn other_messages_are_ignored(t: &mut Test) {
         let text = "in this stage, the bank should only reply to requests. It got one request and \
                     two other messages. The number of messages that it sent";
         w.expect_eq(w.count_sent(A, CLIENT, |_| true), 1, text);
-        votes(w, A, tx(1), Vote::Yes);
+        does(w, tx(1), 2, &[add(A, -10)]);
     });
 }

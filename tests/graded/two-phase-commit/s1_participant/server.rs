@@ -8,21 +8,24 @@ use sim::Test;
 /// Checks the replies to requests that arrive as operations. A session hangs if one is missing.
 pub fn every_operation_gets_its_reply(t: &mut Test) {
     let mut served = Served::boot(bank_config(1, A));
-    served.bank.label(tx(1), "empty");
     let [commit, abort] = [Decision::Commit, Decision::Abort].map(Request::Finish);
     let no_rows = Reply::Rows { step: 1, rows: Vec::new() };
     let cases = [
-        (1, prepare(), Reply::Vote(Vote::Yes), "a vote on a transaction that only has a label"),
-        (1, work(1, &[]), Reply::Refused(Refused::InUse), "work after the vote"),
         (4, work(1, &[add(A, -500)]), Reply::Refused(Refused::Overdrawn), "an overdraft"),
         (4, prepare(), Reply::Vote(Vote::No), "a vote on a rejected transaction"),
         (5, work(2, &[]), Reply::Refused(Refused::Lost), "work after a missing step"),
-        (1, abort.clone(), Reply::Finished(Decision::Abort), "an abort"),
         (2, work(1, &[]), no_rows, "work without statements"),
         (2, commit, Reply::Finished(Decision::Commit), "a commit"),
-        (3, abort, Reply::Finished(Decision::Abort), "an abort of an unknown transaction"),
+        (3, abort.clone(), Reply::Finished(Decision::Abort), "an abort of an unknown transaction"),
+        (1, prepare(), Reply::Vote(Vote::Yes), "a vote on a transaction that only has a label"),
+        (1, work(1, &[]), Reply::Refused(Refused::InUse), "work after the vote"),
+        (1, abort, Reply::Finished(Decision::Abort), "an abort"),
     ];
     for (number, (n, request, reply, what)) in (1..).zip(cases) {
+        // The referee can't follow a bank after a direct call, so the label comes as late as it can.
+        if (n, &request) == (1, &prepare()) {
+            served.bank.label(tx(1), "empty");
+        }
         let replies = served.op(number, tx(n), request);
         t.check_eq(
             replies,

@@ -2,21 +2,21 @@
 //! stages 3 and 4, whose tests need a coordinator.
 
 use super::*;
+use dist_commit::Participant;
 use node::Addr;
 
 /// Returns bank A after it has changed one account, read the other, voted yes, and restarted.
 fn restarted_after_a_yes(participants: [Addr; 2]) -> Participant {
-    let (cfg, mut files, mut out) = (bank_config(4, A), Files::default(), Output::default());
-    let mut bank: Participant = driver::boot(moment(A), &cfg, &mut files, &mut out);
+    let mut served = Served::boot(bank_config(4, A));
     let requests = [
         work(1, &[add(A, -10), on(A, 1, Action::Share)]),
         Request::Prepare { participants: participants.into() },
     ];
     for (n, request) in (1..).zip(requests) {
-        let input = Input::Op(OpId::inner(n), (tx(1), request));
-        driver::step(&mut bank, moment(A), &cfg, &mut files, input, &mut out);
+        served.op(n, tx(1), request);
     }
-    driver::boot(moment(A), &cfg, &mut files, &mut out)
+    served.restart();
+    served.bank
 }
 
 #[test]

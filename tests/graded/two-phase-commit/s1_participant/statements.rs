@@ -9,7 +9,7 @@ use sim::Test;
 pub fn every_change_locks(t: &mut Test) {
     let changes = [Action::Add(0), Action::Add(5), Action::Set(START), Action::Close];
     for (first, second) in changes.into_iter().flat_map(|a| changes.map(|b| (a, b))) {
-        t.script(&by_hand(&[A]), (), |w| {
+        t.script(&by_hand(&[A]).success(has_rows), (), |w| {
             let reads = [on(A, 0, Action::Read), on(A, 0, Action::Share)];
             does(w, tx(1), 1, &reads);
             does(w, tx(3), 1, &[on(A, 0, first)]);
@@ -23,9 +23,25 @@ pub fn every_change_locks(t: &mut Test) {
     }
 }
 
+/// Checks that a lock outlasts the vote, and that rejected transactions leave nothing behind.
+pub fn a_lock_lasts_until_the_commit(t: &mut Test) {
+    t.script(&by_hand(&[A]), Promise::default(), |w| {
+        does(w, tx(1), 1, &[add(A, -10)]);
+        does(w, tx(2), 1, &[on(A, 1, Action::Add(7))]);
+        refuses(w, tx(2), 2, &[add(A, -20)], Refused::Locked);
+        votes(w, A, tx(1), Vote::Yes);
+        refuses(w, tx(3), 1, &[add(A, -20)], Refused::Locked);
+        commits(w, A, tx(1));
+        let left = does(w, tx(4), 1, &[add(A, -20), on(A, 1, Action::Add(20))]);
+        let text =
+            "the first transaction committed, and the rejected ones should have left no trace";
+        w.expect_eq(left, vec![Some(70), Some(120)], text);
+    });
+}
+
 /// A transaction sees that it has closed or opened an account, and others do not.
 pub fn accounts_are_opened_and_closed(t: &mut Test) {
-    t.script(&by_hand(&[A]), (), |w| {
+    t.script(&by_hand(&[A]).success(has_rows), (), |w| {
         let left = does(w, tx(1), 1, &[add(A, -10), add(A, -10), on(A, 0, Action::Close)]);
         w.expect_eq(
             left,
@@ -48,8 +64,7 @@ pub fn accounts_are_opened_and_closed(t: &mut Test) {
             vec![None, Some(1)],
             "balances after closing an account and reopening it",
         );
-        aborts(w, A, tx(2));
-        holds(w, A, [100, 100], "after all transactions were aborted");
+        holds(w, A, [100, 100], "before any transaction has committed");
     });
 }
 

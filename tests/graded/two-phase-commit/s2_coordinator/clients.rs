@@ -14,6 +14,7 @@ pub fn each_job_runs_once(t: &mut Test) {
             let jobs = vec![add(A, -10), add(A, -20), add(B, 25), on(A, 1, Action::Add(5))];
             let id = w.op(COORDINATOR, Op::Run(jobs));
             w.run_for(MOMENT);
+            answered(w, id, "all of its jobs can run");
             let balances = match w.answer(id) {
                 Some(Ret::Committed { rows, .. }) => {
                     rows.iter().filter_map(|(_, row)| row.balance).collect()
@@ -26,7 +27,7 @@ pub fn each_job_runs_once(t: &mut Test) {
 
             let id = w.op(COORDINATOR, Op::Run(Vec::new()));
             w.run_for(ms(5));
-            w.expect(is_committed(w, id), "a transaction without participants should be committed");
+            expect_commit(w, id, "a transaction without participants should be committed");
         });
     }
 }
@@ -39,8 +40,12 @@ pub fn lost_work_times_out(t: &mut Test) {
         let id = w.op(COORDINATOR, transfer(A, B, 10));
         w.run_for(CoordinatorConfig::of_stage(2).patience + ms(20));
         let text = "B's reply to its work didn't arrive within `patience`";
-        w.expect(is_aborted(w, id), format!("{text}, so the transfer should be aborted"));
-        w.expect(is_free(w, A) && is_free(w, B), format!("{text}, so both banks should abort"));
+        expect_abort(w, id, format!("{text}, so the transfer should be aborted"));
+        w.expect_of(
+            RESOLVE,
+            is_free(w, A) && is_free(w, B),
+            format!("{text}, so both banks should abort"),
+        );
     });
 }
 
@@ -65,9 +70,9 @@ pub fn an_abort_only_ends_what_is_undecided(t: &mut Test) {
         let abort = w.op(COORDINATOR, Op::Abort(gid));
         client_votes(w, gid, Vote::Yes);
         let text = "the client canceled its commit and sent `Op::Abort` before the last vote";
-        w.expect(is_aborted(w, abort), format!("{text}, so the result should be `Aborted`"));
-        w.expect(is_free(w, A), format!("{text}, so A should be told"));
-        w.expect_eq(money(w, &[A]), vec![90], format!("{text}. A's balance"));
+        expect_abort(w, abort, format!("{text}, so the result should be `Aborted`"));
+        w.expect_of(RESOLVE, is_free(w, A), format!("{text}, so A should be told"));
+        expect_money(w, &[A], &[90], format!("{text}. A's balance"));
     });
 }
 
@@ -83,7 +88,7 @@ pub fn half_of_a_run_is_not_committed(t: &mut Test) {
         w.run_for(ms(1_000));
         let text = "`Op::Commit` named a transaction from `Op::Run` that had only done half of its \
                     work, so it shouldn't be committed. Balances";
-        w.expect_eq(money(w, &[A, B]), vec![90, 110], text);
+        expect_money(w, &[A, B], &[90, 110], text);
     });
 }
 
@@ -117,6 +122,7 @@ pub fn no_copy_passes_for_another_reply(t: &mut Test) {
             w.duplicate_next(banks[job], COORDINATOR, ms(later));
             w.run_for(MOMENT);
 
+            answered(w, id, format!("the reply to job {} arrived twice", job + 1));
             let rows = match w.answer(id) {
                 Some(Ret::Committed { rows, .. }) => {
                     rows.iter().map(|(bank, row)| (letter(*bank), row.balance)).collect()

@@ -85,7 +85,7 @@ pub fn replies_do_not_extend_the_time(t: &mut Test) {
             w.run_for(ms(10));
             let text = "one reply came after half of `patience` and the other never came, so the \
                         transaction should be aborted after `patience` in all";
-            w.expect(is_aborted(w, id), text);
+            expect_abort(w, id, text);
 
             w.run_for(patience * 1_010);
             let text =
@@ -113,14 +113,15 @@ pub fn only_an_open_transaction_is_committed(t: &mut Test) {
             let text = "the transaction should still be waiting for the client's vote";
             w.expect(w.answer(id).is_none(), text);
             client_votes(w, gid, Vote::Yes);
-            w.expect(is_committed(w, id), "both voted yes, so the first client should be told");
+            expect_commit(w, id, "both voted yes, so the first client should be told");
             stays(w, gid, Decision::Commit);
         });
     }
 }
 
-/// Aborts a transaction in every way, and checks that all of them have the same consequences.
-pub fn every_abort_is_complete(t: &mut Test) {
+/// Aborts a transaction in every way, and checks that all of them have the same consequences. That
+/// includes leaving the disk alone, if the test `watches_disk`.
+pub fn every_abort_is_complete(t: &mut Test, watches_disk: bool) {
     #[derive(Clone, Copy, Debug)]
     enum Cause {
         Timeout,
@@ -159,8 +160,12 @@ pub fn every_abort_is_complete(t: &mut Test) {
 
             let when = format!("{gid} was {state:?}, and is aborted (cause: {cause:?})");
             let is_told = is_aborted(w, id) || matches!(cause, Cause::CancelAndAbort);
-            w.expect(is_told, format!("{when}, so the client that waits for it should be told"));
-            w.expect(is_free(w, A), format!("{when}, so A should be told"));
+            w.expect_of(
+                RESOLVE,
+                is_told,
+                format!("{when}, so the client that waits for it should be told"),
+            );
+            w.expect_of(RESOLVE, is_free(w, A), format!("{when}, so A should be told"));
             if !matches!(cause, Cause::Participant) {
                 let is_told = w.count_sent(COORDINATOR, CLIENT, is_decision) > 0;
                 w.expect(
@@ -168,7 +173,12 @@ pub fn every_abort_is_complete(t: &mut Test) {
                     format!("{when}, so the participant that's silent should be told"),
                 );
             }
-            w.expect(disk(w) == before, format!("{when}, which shouldn't write or sync anything"));
+            if watches_disk {
+                w.expect(
+                    disk(w) == before,
+                    format!("{when}, which shouldn't write or sync anything"),
+                );
+            }
             stays(w, gid, Decision::Abort);
         });
     }

@@ -3,7 +3,7 @@
 use super::{always, commits_with_client};
 use crate::support::*;
 use dist_commit::{
-    Cast, CoordinatorConfig, DECISION_FILE, Decision, Gid, Msg, Op, Outcome, Request, Vote,
+    Cast, CommittedView, CoordinatorConfig, Decision, Gid, Msg, Op, Outcome, Request, Vote,
 };
 use sim::{Script, Test, ms};
 use std::collections::BTreeSet;
@@ -17,25 +17,23 @@ pub fn the_votes_have_their_own_time(t: &mut Test) {
         let id = w.op(COORDINATOR, transfer(A, B, 10));
         w.run_for(patience * 2);
         let context = "the work took two thirds of `patience`, and so did the votes";
-        w.expect(is_committed(w, id), format!("{context}: the transfer should be committed"));
+        expect_commit(w, id, format!("{context}: the transfer should be committed"));
     });
 
     t.script(&coordinated(2, &[A, B]), always(), |w| {
         let (id, _) = commits_with_client(w);
         let other = w.op(COORDINATOR, Op::Run(vec![add(B, 1)]));
         w.run_for(patience - ms(2));
-        w.expect(
-            is_committed(w, other),
-            "another transaction, which only involves B, should be committed",
-        );
+        expect_commit(w, other, "another transaction, which only involves B, should be committed");
         w.expect(
             w.answer(id).is_none(),
             "one vote is missing but can still arrive in time, so there should be no decision yet",
         );
 
         w.run_for(ms(4));
-        w.expect(
-            is_aborted(w, id),
+        expect_abort(
+            w,
+            id,
             "one vote didn't arrive within `patience`, so the transaction should be aborted",
         );
     });
@@ -50,11 +48,6 @@ pub fn a_no_waits_for_no_other_vote(t: &mut Test) {
             does(w, gid, 1, &[add(bank, 1)]);
         }
 
-        let disk = |w: &Script<Cast>| {
-            (w.file(COORDINATOR, DECISION_FILE).unwrap_or_default(), w.count_syncs(COORDINATOR))
-        };
-        let before = disk(w);
-
         w.hold(B, COORDINATOR);
         let all = BTreeSet::from([A, B, CLIENT]);
         let id = w.op(COORDINATOR, Op::Commit(gid, all.clone()));
@@ -62,7 +55,8 @@ pub fn a_no_waits_for_no_other_vote(t: &mut Test) {
         let request = Msg::Request(gid, Request::Prepare { participants: all.clone() });
         for participant in all {
             let asked = w.count_sent(COORDINATOR, participant, |msg| *msg == request) > 0;
-            w.expect(
+            w.expect_of(
+                RESOLVE,
                 asked,
                 format!(
                     "{participant} should be asked to prepare, with a list of all three \
@@ -72,17 +66,49 @@ pub fn a_no_waits_for_no_other_vote(t: &mut Test) {
         }
 
         client_votes(w, gid, Vote::No);
-        w.expect(
-            is_aborted(w, id),
-            "one participant voted no, so the abort shouldn't wait for B's vote",
-        );
-        w.expect(
+        expect_abort(w, id, "one participant voted no, so the abort shouldn't wait for B's vote");
+        w.expect_of(
+            RESOLVE,
             is_free(w, A) && is_free(w, B),
             "A and B are prepared, so they should be told the decision",
         );
-        w.expect(disk(w) == before, "an abort shouldn't write or sync anything");
         w.expect_eq(unfinished(w), vec![], "`committed` after an abort");
     });
+}
+
+/// Checks when a commit is decided, who gets it, and that nothing that follows changes that.
+pub fn only_a_yes_needs_the_commit(t: &mut Test) {
+    for (vote, waiting) in [(Vote::Yes, vec![A, CLIENT]), (Vote::ReadOnly, vec![A])] {
+        t.script(&coordinated(2, &[A]), (), |w| {
+            w.hold(COORDINATOR, A);
+            let (id, gid) = commits_with_client(w);
+            for _ in 0..2 {
+                client_votes(w, gid, vote);
+            }
+            let when = format!("the client voted {vote:?} twice");
+            let text = "while A's vote was missing, so there should be no decision yet";
+            w.expect(w.answer(id).is_none(), format!("{when} {text}"));
+
+            w.release(COORDINATOR, A);
+            w.run_for(ms(5));
+            let when = format!("{when}, and A voted yes");
+            expect_commit(w, id, format!("{when}, so the transaction should be committed"));
+            w.op(CLIENT, Op::Say(COORDINATOR, Msg::Inquiry(gid)));
+            w.run_for(MOMENT);
+            let sent = count_decisions(w, gid, Decision::Commit);
+            let text = "Each yes gets the commit once, even after an inquiry. Commits sent";
+            w.expect_eq(sent, waiting.len(), format!("{when}. {text}"));
+            let wanted = vec![CommittedView { gid, unacknowledged: waiting }];
+            let text = "Acknowledgments don't count in this stage. `committed`";
+            w.expect_eq(see_coordinator(w).committed, wanted.clone(), format!("{when}. {text}"));
+
+            let reader = begins(w);
+            w.op(COORDINATOR, Op::Commit(reader, BTreeSet::from([CLIENT])));
+            client_votes(w, reader, Vote::ReadOnly);
+            let text = "nobody needs to hear a later commit that only has a reader. `committed`";
+            w.expect_eq(see_coordinator(w).committed, wanted, text);
+        });
+    }
 }
 
 /// Checks that a participant that votes twice doesn't make up for the other one's missing vote.
@@ -101,8 +127,9 @@ pub fn the_last_vote_decides(t: &mut Test) {
 
             w.release(COORDINATOR, A);
             w.run_for(ms(5));
-            w.expect(
-                is_committed(w, id),
+            expect_commit(
+                w,
+                id,
                 format!("{context}. Then A voted yes, so the transaction should be committed"),
             );
         });

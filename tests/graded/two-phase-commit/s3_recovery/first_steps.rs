@@ -8,7 +8,11 @@ fn a_bank_that_hasnt_voted_unlocks_its_account_after_a_timeout() {
         t.script(&coordinated(3, &[A]).success(has_rows), (), |w| {
             does(w, tx(1), 1, &[add(A, -10)]);
             w.run_for(silence() * 2);
-            w.expect(is_free(w, A), "A timed out before it voted, so it should unlock its account");
+            w.expect_of(
+                RESOLVE,
+                is_free(w, A),
+                "A timed out before it voted, so it should unlock its account",
+            );
         });
 
         // `bank-server` turns `recovers` off, because a person at a prompt can take any time.
@@ -17,6 +21,10 @@ fn a_bank_that_hasnt_voted_unlocks_its_account_after_a_timeout() {
             w.run_for(silence() * 2);
             w.expect(!is_free(w, A), "`recovers` is off, so A should keep the transaction");
         });
+
+        inquiries::only_its_own_requests_end_a_silence(t);
+        inquiries::a_bank_keeps_asking(t);
+        inquiries::a_bank_asks_the_other_one(t);
     });
 }
 

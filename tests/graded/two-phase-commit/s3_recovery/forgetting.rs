@@ -53,11 +53,7 @@ pub fn an_acknowledgement_counts_once(t: &mut Test) {
         w.release(COORDINATOR, A);
         w.run_for(ms(5));
         for _ in 0..2 {
-            w.expect_eq(
-                unfinished(w),
-                vec![],
-                "both participants acknowledged the commit. `committed`",
-            );
+            has_forgotten(w, "both participants acknowledged the commit");
             w.expect_eq(
                 see_coordinator(w).past,
                 vec![gid],
@@ -179,8 +175,8 @@ pub fn a_commit_is_repeated_until_it_is_acknowledged(t: &mut Test) {
             w.run_for(ms(500));
             w.heal();
             w.run_for(ms(500));
-            let text = "should repeat the commit until A acknowledges it. `committed`";
-            w.expect_eq(unfinished(w), vec![], format!("the coordinator {when}, and {text}"));
+            let text = "should repeat the commit until A acknowledges it";
+            has_forgotten(w, &format!("the coordinator {when}, and {text}"));
         });
     }
 }
@@ -247,7 +243,7 @@ pub fn a_busy_coordinator_repeats_every_commit(t: &mut Test) {
                         "the commit of {gid} should be resent every `repeat_every`, however many \
                          others commit meanwhile, but in that time it was resent {resent} times"
                     );
-                    w.expect((1..=2).contains(&resent), text);
+                    w.expect_of(RESOLVE, (1..=2).contains(&resent), text);
                     let text = format!("A has acknowledged the commit of {gid}. Resends to A");
                     w.expect_eq(sent(w, A, gid) - to_a, 0, text);
                 }
@@ -257,8 +253,7 @@ pub fn a_busy_coordinator_repeats_every_commit(t: &mut Test) {
                 w.op(CLIENT, Op::Say(COORDINATOR, Msg::Reply(gid, Reply::Finished(end))));
             }
             w.run_for(repeat_every * 3);
-            let text = format!("the last participant replied `Finished({end:?})`. `committed`");
-            w.expect_eq(unfinished(w), vec![], text);
+            has_forgotten(w, &format!("the last participant replied `Finished({end:?})`"));
         }
     });
 }
@@ -321,10 +316,9 @@ pub fn every_restart_finds_the_same_past(t: &mut Test) {
                 }
             }
             for gid in aborted {
-                let said = inquires(w, COORDINATOR, gid);
                 let text = "for a bank, an unknown transaction is aborted, however old it is. The \
                             coordinator's reply to an inquiry";
-                w.expect_eq(said, Some(Decision::Abort), text);
+                learns(w, COORDINATOR, gid, Decision::Abort, text);
             }
         });
     }

@@ -2,7 +2,7 @@
 
 use super::{always, questions, silence};
 use crate::support::*;
-use dist_commit::{Action, Cast, CastConfig, Decision, Gid, Msg, Op, Reply, Vote};
+use dist_commit::{Action, Cast, CastConfig, Decision, Gid, Msg, Op, Reply, Request, Vote};
 use sim::{Script, Test, ms};
 
 /// A bank in doubt restarts, from its log or from its checkpoint. Only one of the two other banks
@@ -19,10 +19,7 @@ pub fn a_restarted_bank_asks_every_other(t: &mut Test) {
             let (id, _) = all_vote_yes(w, Op::Run(jobs), &[A, B, C]);
             w.cut_link(COORDINATOR, B);
             w.run_for(MOMENT);
-            w.expect(
-                is_committed(w, id),
-                "all banks voted yes, so the transaction should be committed",
-            );
+            expect_commit(w, id, "all banks voted yes, so the transaction should be committed");
             w.crash(COORDINATOR);
             w.crash(down);
             restarts(w, B);
@@ -30,7 +27,7 @@ pub fn a_restarted_bank_asks_every_other(t: &mut Test) {
             w.next_choices(B, &[0, 1, 2, 0, 1, 2]);
             w.run_for(questions());
             let text = "B restarted, and can ask a bank that has committed. B's balance";
-            w.expect_eq(money(w, &[B]), vec![110], text);
+            expect_money(w, &[B], &[110], text);
         });
     }
 }
@@ -58,15 +55,13 @@ pub fn a_bank_is_asked_twice(t: &mut Test) {
         commits(w, A, tx(1));
         for _ in 0..2 {
             let text = "the reply from a bank where the transaction is an account's last writer";
-            let said = inquires(w, A, tx(1));
-            w.expect_eq(said, Some(Decision::Commit), text);
+            learns(w, A, tx(1), Decision::Commit, text);
         }
         for (n, action) in [(2, Action::Add(1)), (3, Action::Read)] {
             does(w, tx(n), 1, &[on(A, 0, action)]);
             let text =
                 format!("the bank executed {action:?} and hasn't voted. Its reply to an inquiry");
-            let said = inquires(w, A, tx(n));
-            w.expect_eq(said, Some(Decision::Abort), text);
+            learns(w, A, tx(n), Decision::Abort, &text);
             let again = inquires(w, A, tx(n));
             w.expect(
                 again != Some(Decision::Commit),
@@ -90,11 +85,20 @@ pub fn what_was_given_up_gets_a_no(t: &mut Test) {
     });
 }
 
-/// Checks that an inquiry about a committed transaction never gets an abort, even after a restart
-/// or after some participants have acknowledged it.
-pub fn a_commit_is_never_called_aborted(t: &mut Test) {
+/// Commits a transaction whose only participant is the client, which doesn't acknowledge it.
+pub fn committed_for_the_client(w: &mut Script<Cast>) -> Gid {
+    let gid = begins(w);
+    let id = w.op(COORDINATOR, Op::Commit(gid, [CLIENT].into()));
+    client_votes(w, gid, Vote::Yes);
+    expect_commit(w, id, "the only participant voted yes, so the transaction should be committed");
+    gid
+}
+
+/// Checks that an inquiry about the transaction that `commit` commits never gets an abort, even
+/// after a restart.
+pub fn a_commit_is_never_called_aborted(t: &mut Test, commit: fn(&mut Script<Cast>) -> Gid) {
     t.script(&manual(coordinated(3, &[A])), (), |w| {
-        let gid = committed_without_the_client(w);
+        let gid = commit(w);
         for when in ["before", "after"] {
             let answer = inquires(w, COORDINATOR, gid);
             let text = format!(
@@ -120,14 +124,15 @@ pub fn a_lost_abort_is_asked_for(t: &mut Test) {
         w.run_for(ms(5));
         w.cut_link(COORDINATOR, A);
         w.run_for(questions());
-        w.expect(is_aborted(w, id), "A's vote was lost, so the transaction should be aborted");
+        expect_abort(w, id, "A's vote was lost, so the transaction should be aborted");
         w.heal();
         w.run_for(questions());
-        w.expect(
+        w.expect_of(
+            RESOLVE,
             is_free(w, A),
             "the coordinator is reachable again, so A should learn the decision",
         );
-        w.expect_eq(money(w, &[A]), vec![100], "A's balance");
+        expect_money(w, &[A], &[100], "A's balance");
     });
 }
 
@@ -148,7 +153,7 @@ pub fn inquiries_do_not_keep_a_bank_from_asking(t: &mut Test) {
         w.restart(COORDINATOR);
         w.run_for(questions());
         let text = "A can reach the coordinator, so it should ask, however often B asks A";
-        w.expect(is_free(w, A), text);
+        w.expect_of(RESOLVE, is_free(w, A), text);
     });
 }
 
@@ -215,6 +220,31 @@ pub fn a_bank_keeps_asking(t: &mut Test) {
                         w.expect_eq(count(w, gid) > before, recovers, text);
                     }
                 }
+                restarts(w, A);
+            }
+        });
+    }
+}
+
+/// Leaves a bank in doubt while nobody answers.
+pub fn a_bank_asks_the_other_one(t: &mut Test) {
+    for log_limit in [1 << 20, 0] {
+        let scene = coordinated(3, &[A, B]).configured(|_, cfg| {
+            if let CastConfig::Participant(cfg) = cfg {
+                cfg.log_limit = log_limit;
+            }
+        });
+        t.script(&scene, (), |w| {
+            w.crash(B);
+            does(w, tx(1), 1, &[add(A, -10)]);
+            ask(w, A, tx(1), Request::Prepare { participants: [A, B].into() });
+            for when in ["before", "after"] {
+                let count =
+                    |w: &Script<Cast>| w.count_sent(A, B, |msg| *msg == Msg::Inquiry(tx(1)));
+                let before = count(w);
+                w.run_for(questions());
+                let text = format!("A is in doubt, so it should ask B too, {when} a restart");
+                w.expect(count(w) > before, text);
                 restarts(w, A);
             }
         });

@@ -245,7 +245,12 @@ pub fn half_done_work_is_not_committed(t: &mut Test) {
 /// Checks that waiting work doesn't keep its locks once its coordinator or its client is gone.
 pub fn abandoned_work_frees_its_locks(t: &mut Test) {
     let jobs = [on(A, 1, Action::Add(1)), add(A, -1)];
-    t.script(&coordinated(4, &[A]), Promise::default(), |w| {
+    let scene = coordinated(4, &[A]).configured(|_, cfg| {
+        if let CastConfig::Participant(cfg) = cfg {
+            cfg.lock_patience = cfg.silence * 2;
+        }
+    });
+    t.script(&scene, Promise::default(), |w| {
         does(w, tx(2), 1, &[add(A, -10)]);
         votes(w, A, tx(2), Vote::Yes);
         let abandoned = waits(w, tx(1), 1, &jobs);

@@ -12,6 +12,7 @@
 mod banks;
 mod databases;
 mod labels;
+mod refereed;
 mod runs;
 mod served;
 mod steps;
@@ -20,6 +21,7 @@ pub use super::super::invariants::*;
 pub use banks::*;
 pub use databases::*;
 pub use labels::show;
+pub use refereed::*;
 pub use runs::*;
 pub use served::*;
 pub use steps::*;

@@ -10,6 +10,9 @@ use node::{Addr, LocalTime, Node, OpId, WallTime};
 use sim::{Scenario, Script, ms};
 use std::collections::BTreeSet;
 
+/// The invariant under which a test reports a system that's stuck, whatever the test is about.
+pub const RESOLVE: &str = "F-I7 Resolve";
+
 /// Returns the ID of the client's transaction number `n`.
 pub fn tx(n: u32) -> Gid {
     Gid { epoch: 1, seq: n, coordinator: CLIENT }
@@ -48,6 +51,12 @@ pub fn ask(w: &mut Script<Cast>, bank: Addr, gid: Gid, request: Request) -> Opti
     heard(w, id)
 }
 
+/// Fails the test unless the bank `has_replied` to `request`.
+#[track_caller]
+pub fn replied(w: &mut Script<Cast>, has_replied: bool, request: &str) {
+    w.expect_of(RESOLVE, has_replied, format!("the bank didn't answer {request}"));
+}
+
 /// Runs `jobs` as one step at their bank, and expects them to succeed. Returns the balance after
 /// each statement.
 #[track_caller]
@@ -59,6 +68,7 @@ pub fn does(w: &mut Script<Cast>, gid: Gid, step: u32, jobs: &[Job]) -> Vec<Opti
 /// Returns the balance after each statement in `reply`. Fails the test if the work didn't succeed.
 #[track_caller]
 pub fn left_by(w: &mut Script<Cast>, gid: Gid, reply: Option<Reply>) -> Vec<Option<i64>> {
+    replied(w, reply.is_some(), &format!("the work of transaction {gid}"));
     match reply {
         Some(Reply::Rows { rows, .. }) => rows.into_iter().map(|row| row.balance).collect(),
         other => {
@@ -75,6 +85,7 @@ pub fn left_by(w: &mut Script<Cast>, gid: Gid, reply: Option<Reply>) -> Vec<Opti
 #[track_caller]
 pub fn refuses(w: &mut Script<Cast>, gid: Gid, step: u32, jobs: &[Job], why: Refused) {
     let reply = ask(w, jobs[0].participant, gid, work(step, jobs));
+    replied(w, reply.is_some(), &format!("the work of transaction {gid}"));
     let text = format!("the reply to the work of transaction {gid}");
     w.expect_eq(reply, Some(Reply::Refused(why)), text);
 }
@@ -83,6 +94,7 @@ pub fn refuses(w: &mut Script<Cast>, gid: Gid, step: u32, jobs: &[Job], why: Ref
 #[track_caller]
 pub fn votes(w: &mut Script<Cast>, bank: Addr, gid: Gid, vote: Vote) {
     let reply = ask(w, bank, gid, prepare());
+    replied(w, reply.is_some(), &format!("the request to prepare transaction {gid}"));
     w.expect_eq(reply, Some(Reply::Vote(vote)), format!("the vote on transaction {gid}"));
 }
 
@@ -90,6 +102,7 @@ pub fn votes(w: &mut Script<Cast>, bank: Addr, gid: Gid, vote: Vote) {
 #[track_caller]
 pub fn commits(w: &mut Script<Cast>, bank: Addr, gid: Gid) {
     let reply = ask(w, bank, gid, Request::Finish(Decision::Commit));
+    replied(w, reply.is_some(), &format!("the commit of transaction {gid}"));
     let text = format!("the reply to the commit of transaction {gid}");
     w.expect_eq(reply, Some(Reply::Finished(Decision::Commit)), text);
 }

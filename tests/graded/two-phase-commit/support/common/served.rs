@@ -3,20 +3,23 @@
 use super::{A, CLIENT, moment};
 use dist_commit::{Gid, Msg, Participant, ParticipantConfig, Reply, Request, Timer};
 use node::OpId;
-use node::driver::{self, Effect, Files, Input, Output};
+use node::driver::{Effect, Files, Input, Output};
+use sim::internal::referee::Referee;
 
 /// Bank A outside the simulator. Its timers never fire.
 pub struct Served {
     pub bank: Participant,
     cfg: ParticipantConfig,
     files: Files,
+    referee: Referee,
 }
 
 impl Served {
     pub fn boot(cfg: ParticipantConfig) -> Served {
         let mut files = Files::default();
-        let bank = driver::boot(moment(A), &cfg, &mut files, &mut Output::default());
-        Served { bank, cfg, files }
+        let mut referee = Referee::appointed();
+        let bank = referee.boot(moment(A), &cfg, &mut files, &mut Output::default());
+        Served { bank, cfg, files, referee }
     }
 
     /// Starts the operation with this `number`. Returns the replies that this causes, each with its
@@ -40,12 +43,13 @@ impl Served {
 
     /// Boots the bank again, on everything that it has written.
     pub fn restart(&mut self) {
-        self.bank = driver::boot(moment(A), &self.cfg, &mut self.files, &mut Output::default());
+        self.bank =
+            self.referee.boot(moment(A), &self.cfg, &mut self.files, &mut Output::default());
     }
 
     fn effects(&mut self, input: Input<Msg, Timer, (Gid, Request)>) -> Vec<Effect<Msg, Reply>> {
         let mut out = Output::default();
-        driver::step(&mut self.bank, moment(A), &self.cfg, &mut self.files, input, &mut out);
+        self.referee.step(&mut self.bank, moment(A), &self.cfg, &mut self.files, input, &mut out);
         out.effects
     }
 

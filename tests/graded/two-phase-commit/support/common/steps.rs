@@ -1,6 +1,6 @@
 //! Steps for scripted tests with a coordinator.
 
-use super::{A, CLIENT, COORDINATOR, accounts, add, does, not_there, promises, see_bank};
+use super::{A, CLIENT, COORDINATOR, RESOLVE, accounts, add, does, not_there, promises, see_bank};
 use dist_commit::{
     Cast, CoordinatorView, Decision, Gid, Msg, Op, Outcome, Reply, Request, Ret, Timer, View, Vote,
 };
@@ -48,6 +48,26 @@ pub fn is_aborted(w: &Script<Cast>, id: OpId) -> bool {
     matches!(w.answer(id), Some(Ret::Aborted { .. }))
 }
 
+/// Fails the test if the coordinator hasn't answered `id`. `context` says why it should have.
+#[track_caller]
+pub fn answered(w: &mut Script<Cast>, id: OpId, context: impl Display) {
+    let text =
+        format!("the coordinator didn't tell the client how its transaction ended: {context}");
+    w.expect_of(RESOLVE, w.answer(id).is_some(), text);
+}
+
+#[track_caller]
+pub fn expect_commit(w: &mut Script<Cast>, id: OpId, message: impl Display) {
+    answered(w, id, &message);
+    w.expect(is_committed(w, id), message);
+}
+
+#[track_caller]
+pub fn expect_abort(w: &mut Script<Cast>, id: OpId, message: impl Display) {
+    answered(w, id, &message);
+    w.expect(is_aborted(w, id), message);
+}
+
 /// Returns true if the bank has no uncommitted writes.
 pub fn is_free(w: &Script<impl Node<View = View>>, bank: Addr) -> bool {
     see_bank(w, bank).branches.iter().all(|branch| branch.writes.is_empty())
@@ -63,11 +83,25 @@ pub fn money(w: &Script<impl Node<View = View>>, banks: &[Addr]) -> Vec<i64> {
     banks.iter().map(first).collect()
 }
 
+/// Expects the [`money`] at `banks` to be `wanted`. A bank that's still in doubt is only stuck.
+#[track_caller]
+pub fn expect_money(w: &mut Script<Cast>, banks: &[Addr], wanted: &[i64], message: impl Display) {
+    let seen = money(w, banks);
+    for ((bank, seen), wanted) in banks.iter().zip(&seen).zip(wanted) {
+        if let Some(gid) = promises(w, *bank).first() {
+            let text = format!("{bank} voted yes on {gid}, and is still waiting for the decision");
+            w.expect_of(RESOLVE, seen == wanted, text);
+        }
+    }
+    w.expect_eq(seen.as_slice(), wanted, message);
+}
+
 /// Runs a transaction that's expected to commit, and waits until all participants know that it did.
 #[track_caller]
 pub fn succeeds(w: &mut Script<Cast>, op: Op, why: impl Display) -> Gid {
     let id = w.op(COORDINATOR, op);
     w.run_until(MOMENT * 2, |w| w.answer(id).is_some());
+    answered(w, id, &why);
     let answer = w.answer(id).cloned();
     let Some(Ret::Committed { gid, .. }) = answer else {
         w.expect(
@@ -96,7 +130,11 @@ pub fn starts(w: &mut Script<Cast>, op: Op) -> (OpId, Gid) {
 pub fn all_vote_yes(w: &mut Script<Cast>, op: Op, banks: &[Addr]) -> (OpId, Gid) {
     let (id, gid) = starts(w, op);
     let ready = w.run_until(MOMENT, |w| banks.iter().all(|b| promises(w, *b).contains(&gid)));
-    w.expect(ready, "the work is done, so all banks should be asked to prepare, and vote yes");
+    w.expect_of(
+        RESOLVE,
+        ready,
+        "the work is done, so all banks should be asked to prepare, and vote yes",
+    );
     (id, gid)
 }
 
@@ -105,7 +143,7 @@ pub fn all_vote_yes(w: &mut Script<Cast>, op: Op, banks: &[Addr]) -> (OpId, Gid)
 pub fn all_work(w: &mut Script<Cast>, op: Op, last: Addr) -> (OpId, Gid) {
     let (id, gid) = starts(w, op);
     let worked = w.run_until(MOMENT, |w| !is_free(w, last));
-    w.expect(worked, format!("{last} should be asked to do its work"));
+    w.expect_of(RESOLVE, worked, format!("{last} should be asked to do its work"));
     (id, gid)
 }
 
@@ -163,10 +201,7 @@ pub fn committed_without_the_client(w: &mut Script<Cast>) -> Gid {
     does(w, gid, 1, &[add(A, 1)]);
     let id = w.op(COORDINATOR, Op::Commit(gid, BTreeSet::from([A, CLIENT])));
     client_votes(w, gid, Vote::Yes);
-    w.expect(
-        is_committed(w, id),
-        "A and the client voted yes, so the transaction should be committed",
-    );
+    expect_commit(w, id, "A and the client voted yes, so the transaction should be committed");
     gid
 }
 
@@ -193,11 +228,30 @@ pub fn inquires(w: &mut Script<Cast>, node: Addr, gid: Gid) -> Option<Decision> 
     }
 }
 
+/// Like [`inquires`], but expects the answer `wanted`.
+#[track_caller]
+pub fn learns(w: &mut Script<Cast>, node: Addr, gid: Gid, wanted: Decision, message: &str) {
+    let said = inquires(w, node, gid);
+    let text =
+        format!("{node} didn't answer an inquiry about {gid}, although it knows the decision");
+    w.expect_of(RESOLVE, said.is_some(), text);
+    w.expect_eq(said, Some(wanted), message);
+}
+
+/// Expects the coordinator to have forgotten all of its commits.
+#[track_caller]
+pub fn has_forgotten(w: &mut Script<Cast>, when: &str) {
+    let left = unfinished(w);
+    w.expect_of(RESOLVE, left.is_empty(), format!("{when}, but `committed` still has {left:?}"));
+}
+
 /// Returns what an operation's result says about its transaction.
 #[track_caller]
 pub fn result_of(w: &mut Script<Cast>, op: Op) -> Option<Outcome> {
+    let text = format!("the coordinator didn't answer {op:?}");
     let id = w.op(COORDINATOR, op);
     w.run_for(ms(5));
+    w.expect_of(RESOLVE, w.answer(id).is_some(), text);
     match w.answer(id)? {
         Ret::Outcome(outcome) => Some(*outcome),
         Ret::Committed { .. } => Some(Outcome::Committed),
