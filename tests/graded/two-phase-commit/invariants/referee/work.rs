@@ -17,7 +17,7 @@ const ROW_FOR_EACH: Rule =
     rule("1.a", "`Rows` has the request's step, and a row for each statement");
 const ROW_WRITER: Rule = rule("1.a", "a row's `writer` comes from `Accounts::writer`");
 const REJECTS: Rule =
-    rule("1.2 1.a", "only a lock or `Action::apply` rejects a statement, and the reply says why");
+    rule("1.2 1.a", "a statement that can run is rejected exactly as `Action::apply` says");
 const ONE_WRITER: Rule =
     rule("1.2 1.a", "a write to a locked account gets `Locked`, whatever else is wrong with it");
 const REJECTION_ENDS: Rule = rule("1.4 1.a", "a rejection ends the whole transaction at this bank");
@@ -194,7 +194,10 @@ fn judge_rows(
         match evaluate(call, bank, gid, &written, statement) {
             _ if may_be_outdated(work, statement) => {}
             Err(why) => {
-                return broke_at(REJECTS, line, format!("{} instead of replying {why:?}", deed()));
+                let is_own = bank.hidden[&gid].changes.contains_key(&statement.account)
+                    || written.iter().any(|row| row.account == statement.account);
+                let rule = if is_own { ROWS } else { REJECTS };
+                return broke_at(rule, line, format!("{} instead of replying {why:?}", deed()));
             }
             Ok(wanted) if wanted != *row => {
                 let rule = if wanted.balance == row.balance { ROW_WRITER } else { ROWS };
