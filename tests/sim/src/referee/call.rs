@@ -110,7 +110,11 @@ pub(super) fn judge<R: Rules, N: Follows<R>>(
         draws,
         start,
         reboot: &|files, input| {
-            panics::catch_expected(|| reboot::<R, N>(*at, cfg, files.clone(), input)).ok()
+            let result = panics::catch_expected(|| reboot::<R, N>(*at, cfg, files.clone(), input));
+            // An unwritten task isn't a mistake, so the referee gives up until the next boot.
+            let is_unwritten = result.as_ref().is_err_and(|panic| panic.todo().is_some());
+            assert!(!is_unwritten, "the node's second copy reached a `todo!`");
+            result.ok()
         },
     });
 }

@@ -69,6 +69,7 @@ pub fn role(view: &View) -> &'static str {
         Role::PreCandidate => "a pre-candidate",
         Role::Candidate => "a candidate",
         Role::Leader => "the leader",
+        _ => "in a role of your own",
     }
 }
 

@@ -21,8 +21,8 @@ struct Solution {
     last_stage: Option<u32>,
 }
 
-/// Audits the chosen solutions: `guided` and `whole` are ours, and the others are the variants and
-/// the foreign solutions. `seeds` overrides the number of seeds per random test.
+/// Audits the chosen solutions: `guided-route` and `whole-route` are ours, and the others are the
+/// variants and the foreign solutions. `seeds` overrides the number of seeds per random test.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Result<bool, Error> {
     let settings = Settings {
         seeds,
@@ -65,7 +65,10 @@ fn read_solutions(
     guided: &Sources,
 ) -> Result<Vec<Solution>, Error> {
     let whole = workbook.reference(&workbook.read_lab(&lab.name, Route::Whole)?)?;
-    let mut complete = vec![("guided".into(), guided.clone()), ("whole".into(), whole)];
+    let mut complete = vec![
+        ("guided-route".into(), guided.clone()),
+        ("whole-route".into(), whole),
+    ];
     for solution in foreign::read_all(workbook, lab)? {
         complete.push((solution.name, route::overlay(guided, solution.files)));
     }

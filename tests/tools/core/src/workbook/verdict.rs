@@ -144,6 +144,9 @@ pub struct BrokenRule {
     pub rule: String,
     /// The task that states the rule on the learner's route.
     pub task: String,
+    /// Whether the learner may not have started that task yet. This is never true in grading.
+    #[serde(skip)]
+    pub may_be_unwritten: bool,
     /// Where the code asked for the effect in `deed`. The mistake may be elsewhere.
     pub effect: Option<EffectOrigin>,
     /// The step's number in the replay, if we've recorded one.
@@ -153,7 +156,15 @@ pub struct BrokenRule {
 
 impl BrokenRule {
     pub fn sentence(&self) -> String {
-        format!("{}, but {}.", self.deed, self.rule)
+        let sentence = format!("{}, but {}.", self.deed, self.rule);
+        if self.may_be_unwritten {
+            format!(
+                "If you've started task {}, this may be why: {sentence}",
+                self.task
+            )
+        } else {
+            sentence
+        }
     }
 
     /// Returns the sentences that say where to find the step, the effect and the rule.

@@ -12,6 +12,7 @@ use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::verdict::{BrokenRule, TestResult};
 use lab_base::error::Error;
 use lab_source::route::Route;
+use std::collections::BTreeSet;
 
 /// The result is already in, so an explanation isn't worth a long wait.
 const MAX_CPU_SECONDS: u64 = 10;
@@ -57,9 +58,18 @@ impl StageRunner<'_> {
     }
 }
 
-/// Gives each test the first of its findings that's about its own task or an earlier one. A later
-/// task only counts if it's `written`, because unfinished code breaks its rules all the time.
-pub(super) fn choose_findings(lab: &Lab, stage: &Stage, written: usize, tests: &mut [TestResult]) {
+/// Gives each test the first of its findings that's about its own task or an earlier one. Unfinished
+/// code breaks rules all the time, so a later task only counts if it's among the `written` ones.
+///
+/// If a test fails that has `passed_before`, the task after those may be half written. Without a
+/// better finding, we offer one about that task, and say that it depends on this.
+pub(super) fn choose_findings(
+    lab: &Lab,
+    stage: &Stage,
+    written: usize,
+    passed_before: &BTreeSet<String>,
+    tests: &mut [TestResult],
+) {
     let earlier_tasks: Vec<&String> = lab
         .stages
         .iter()
@@ -69,26 +79,39 @@ pub(super) fn choose_findings(lab: &Lab, stage: &Stage, written: usize, tests: &
 
     for test in tests {
         let first_within = |count: usize| {
-            let applies = |task: &&String| {
-                earlier_tasks.contains(task)
-                    || stage.tasks.iter().take(count).any(|own| own == *task)
-            };
+            let mut tasks = earlier_tasks.clone();
+            tasks.extend(stage.tasks.iter().take(count));
             test.findings.iter().find_map(|finding| {
-                Some(BrokenRule {
-                    task: finding.tasks.iter().find(applies)?.clone(),
-                    deed: sanitize_message(&finding.deed),
-                    rule: sanitize_message(&finding.rule),
-                    effect: finding.effect.as_ref().map(|effect| EffectOrigin {
-                        action: sanitize_message(&effect.action),
-                        location: sanitize_message(&effect.location),
-                    }),
-                    step: None,
-                })
+                let task = finding.tasks.iter().find(|task| tasks.contains(task))?;
+                Some(to_broken_rule(finding, task))
+            })
+        };
+        let in_next_task = || {
+            let rule = first_within(written + 1).filter(|_| passed_before.contains(&test.name))?;
+            Some(BrokenRule {
+                may_be_unwritten: true,
+                ..rule
             })
         };
         test.broken_rule = match stage.route {
             Route::Guided => first_within(written),
-            Route::Whole => first_within(test.task_index + 1).or_else(|| first_within(written)),
+            Route::Whole => first_within(test.task_index + 1)
+                .or_else(|| first_within(written))
+                .or_else(in_next_task),
         };
+    }
+}
+
+fn to_broken_rule(finding: &Finding, task: &str) -> BrokenRule {
+    BrokenRule {
+        deed: sanitize_message(&finding.deed),
+        rule: sanitize_message(&finding.rule),
+        task: task.into(),
+        may_be_unwritten: false,
+        effect: finding.effect.as_ref().map(|effect| EffectOrigin {
+            action: sanitize_message(&effect.action),
+            location: sanitize_message(&effect.location),
+        }),
+        step: None,
     }
 }

@@ -75,7 +75,8 @@ impl StageRunner<'_> {
             None => self.run_jobs(&stage.target(), built, &jobs)?,
         };
         let written = self.count_written_tasks(stage, &tests);
-        referee::choose_findings(self.lab, stage, written, &mut tests);
+        let passed_before = &self.settings.passed_before;
+        referee::choose_findings(self.lab, stage, written, passed_before, &mut tests);
         for test in &mut tests {
             test.may_be_unwritten = stage.route == Route::Whole && test.task_index >= written;
         }
