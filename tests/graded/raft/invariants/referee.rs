@@ -85,7 +85,7 @@ impl Rules for RaftRules {
         self.followers.update(call);
         members::judge_stranger(call, &earlier);
         replies::judge(call);
-        log::judge(call, &self.watch, &self.transfer, &self.images);
+        log::judge(call, &self.watch, &self.transfer);
         self.download.judge(call, &mut self.images);
         uploads::judge(call, &earlier, &self.followers, &self.images);
         requests::judge(call, &earlier, &self.followers);

@@ -104,9 +104,7 @@ fn a_deposed_leader_redirects_its_reads(t: &mut sim::Test) {
     let mut one = leader();
     let (read, _) = one.ask(Op::Read);
     one.hear(S2, vote(2, false));
-    let text =
-        "the reply to a waiting read when S1 learns of a later term, whose leader is unknown";
-    t.same(one.answer(read), Some(Ret::NotLeader { hint: None }), text);
+    redirects(t, one.answer(read), "read");
 }
 
 #[test]

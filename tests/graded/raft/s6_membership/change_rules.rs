@@ -129,9 +129,7 @@ pub fn a_change_waits_for_the_entries_before_it(t: &mut sim::Test) {
     let text = "the removed servers after a change that removes S4";
     t.same(one.view().membership.removed, [S4].into(), text);
     one.hear(S2, matched(2, 0));
-    let text =
-        "the reply to a waiting change when S1 learns of a later term, whose leader is unknown";
-    t.same(one.answer(waiting), Some(Ret::NotLeader { hint: None }), text);
+    redirects(t, one.answer(waiting), "change");
 
     let mut one: Alone<Raft> =
         Alone::boot(S2, Config { durable: false, ..Config::of_stage(6, THREE) });

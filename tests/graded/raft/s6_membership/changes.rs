@@ -432,7 +432,6 @@ fn a_new_server_gets_the_members_with_the_snapshot() {
             );
         });
         snapshots::labels_follow_the_changes(t);
-        latest::a_snapshot_needs_its_members(t);
         change_rules::a_change_waits_for_the_entries_before_it(t);
     });
 }

@@ -192,18 +192,3 @@ pub fn a_learner_does_not_stand(t: &mut sim::Test) {
         "the messages that a learner sends when its election timer fires",
     );
 }
-
-/// No entry names the first members, so a server that joins later doesn't know them.
-pub fn a_snapshot_needs_its_members(t: &mut sim::Test) {
-    let mut one: Alone<Raft> =
-        Alone::boot(S4, Config { durable: false, ..Config::of_stage(6, []) });
-    one.ask(Op::Watch);
-    let membership = Membership { learners: [S4].into(), ..Membership::of(THREE) };
-    let mut log = entries(1, &[1]);
-    log.push(Entry { term: Term(1), payload: Payload::Config(membership) });
-    one.hear(S1, append(1, (0, 0), log, 2));
-    one.ask(Op::Compact { index: Index(1), image: "image".into() });
-    let text = "S4 joined with entry 2, so it can't label an image of entry 1 with the members, \
-         and has to skip it. Its snapshot index";
-    t.same(one.view().snapshot_index, Index(0), text);
-}

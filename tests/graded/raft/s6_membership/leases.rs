@@ -327,6 +327,9 @@ fn a_lease_does_not_come_back_after_a_transfer() {
                 w.run_for(ms(3));
             }
         });
+
+        let lease = true;
+        stable_leader::answers_when_it_steps_down(t, lease);
     });
 }
 

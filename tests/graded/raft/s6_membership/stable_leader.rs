@@ -342,40 +342,39 @@ fn a_leader_that_gets_no_replies_steps_down_in_time() {
 
 #[test]
 fn a_leader_that_steps_down_answers_its_waiting_clients() {
-    grade("G-I10 StableLeader", |t| {
-        for op in [Op::Read, Op::Change(Change::AddLearner(S4)), Op::Transfer(S3)] {
-            let mut one =
-                leader_with(Config { lease: false, ..Config::of_stage(6, THREE) }, &THREE);
-            one.ack(S2, 1);
-            one.wait(AFTER_LEASE);
-            let (number, _) = one.ask(op.clone());
-            one.run(A_WHILE, &[], 0);
-            let text =
-                "whether S1 leads, when no server has answered it for four election timeouts";
-            t.same(one.view().leads(), false, text);
-            let told = one.answer(number);
-            let is_sent_on = match &told {
-                Some(Ret::NotLeader { hint }) => *hint != Some(S1),
-                Some(Ret::Refused(Refusal::TransferTimedOut)) => matches!(op, Op::Transfer(_)),
-                _ => false,
-            };
-            let text =
-                format!("S1 stepped down, and answered the waiting {op:?} with {}", shown(&told));
-            t.check(is_sent_on, text);
+    let lease = false;
+    grade("G-I10 StableLeader", |t| answers_when_it_steps_down(t, lease));
+}
 
-            // Its old requests must not block it when it leads again.
-            one.fire(ELECTION);
-            one.hear(S2, pre_voted(2, true));
-            one.hear(S2, vote(2, true));
-            let (number, _) = one.ask(Op::Propose("a".into()));
-            let told = one.answer(number);
-            let text = format!(
-                "S1 leads again in term 2, but it answered a command with {}",
-                shown(&told)
-            );
-            t.check(matches!(told, Some(Ret::Accepted { .. })), text);
-        }
-    });
+pub fn answers_when_it_steps_down(t: &mut sim::Test, lease: bool) {
+    for op in [Op::Read, Op::Change(Change::AddLearner(S4)), Op::Transfer(S3)] {
+        let mut one = leader_with(Config { lease, ..Config::of_stage(6, THREE) }, &THREE);
+        one.ack(S2, 1);
+        one.wait(AFTER_LEASE);
+        let (number, _) = one.ask(op.clone());
+        one.run(A_WHILE, &[], 0);
+        let text = "whether S1 leads, when no server has answered it for four election timeouts";
+        t.same(one.view().leads(), false, text);
+        let told = one.answer(number);
+        let is_sent_on = match &told {
+            Some(Ret::NotLeader { hint }) => *hint != Some(S1),
+            Some(Ret::Refused(Refusal::TransferTimedOut)) => matches!(op, Op::Transfer(_)),
+            _ => false,
+        };
+        let text =
+            format!("S1 stepped down, and answered the waiting {op:?} with {}", shown(&told));
+        t.check(is_sent_on, text);
+
+        // Its old requests must not block it when it leads again.
+        one.fire(ELECTION);
+        one.hear(S2, pre_voted(2, true));
+        one.hear(S2, vote(2, true));
+        let (number, _) = one.ask(Op::Propose("a".into()));
+        let told = one.answer(number);
+        let text =
+            format!("S1 leads again in term 2, but it answered a command with {}", shown(&told));
+        t.check(matches!(told, Some(Ret::Accepted { .. })), text);
+    }
 }
 
 /// Cuts links in a network of five servers.

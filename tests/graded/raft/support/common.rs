@@ -20,7 +20,7 @@ pub use alone::Alone;
 pub use busy::{Busy, Deeds};
 pub use invariants::*;
 pub use lively::Lively;
-pub use one::One;
+pub use one::{One, redirects};
 pub use plain::{Compare, Leaders, Plain, same, shown};
 pub use show::show;
 pub use store::*;

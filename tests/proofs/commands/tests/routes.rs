@@ -254,7 +254,7 @@ fn the_window_follows_a_switch_and_shows_the_open_tasks_failure() {
         screen.contains("A sum of nothing is zero") && !screen.contains("Two and two"),
         "{screen}"
     );
-    assert!(screen.contains("3 failed (2 in later tasks)"), "{screen}");
+    assert!(screen.contains("1 passed, 3 failed"), "{screen}");
 
     copy.edit(WHOLE, " + 7", "");
     seat.wait_for("The tests up to task 1.a pass. This one also needs task 1.b");
@@ -274,7 +274,7 @@ fn a_bug_in_finished_code_is_neither_a_to_do_nor_the_next_task() {
         copy.write(WHOLE, &MINE.replace("mine.iter().sum()", mistake));
         let screen = Seat::of(copy.command("watch")).wait_for(KEYS);
         assert!(screen.contains("FAILED"), "{screen}");
-        for misleading in ["to do", "later task", "also needs"] {
+        for misleading in ["to do", "also needs"] {
             assert!(!screen.contains(misleading), "{screen}");
         }
     }
@@ -283,9 +283,10 @@ fn a_bug_in_finished_code_is_neither_a_to_do_nor_the_next_task() {
     copy.lab("reset toy --yes").ends_with(0);
     copy.write(
         WHOLE,
-        &MINE.replace("mine.iter().sum()", "mine.len() as u64 + 7"),
+        &MINE.replace("mine.iter().sum()", "mine.len() as u64"),
     );
-    copy.lab("test toy 1").has("3 failed (2 in later tasks)");
+    let screen = Seat::of(copy.command("watch")).wait_for(KEYS);
+    assert!(screen.contains("also needs task 1.b"), "{screen}");
 }
 
 #[test]

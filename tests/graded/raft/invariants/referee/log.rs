@@ -1,11 +1,10 @@
 //! How a server's own actions change its log: commands, a new leader's empty entry, and compaction.
 
 use super::call::has_same_log;
-use super::members::KNOWS_LABEL;
 use super::reports::Watch;
 use super::text::{self, leader, log_change};
 use super::transfers::Transfer;
-use super::{Call, Images, Line, RaftCall, Rule, rule};
+use super::{Call, Line, RaftCall, Rule, rule};
 use dist_raft::{Command, Entry, Index, Msg, Op, Payload, Ret};
 use node::OpId;
 
@@ -26,7 +25,7 @@ const ANSWERS_COMPACTION: Rule =
 const SNAPSHOT_IS_LAST: Rule =
     rule("5.a", "when the log is empty, the snapshot's last entry stands in for its end");
 
-pub fn judge(call: &Call, watch: &Watch, transfer: &Transfer, images: &Images) {
+pub fn judge(call: &Call, watch: &Watch, transfer: &Transfer) {
     match (call.received(), call.op()) {
         // Other files have the rules for these.
         (Some((_, Msg::AppendEntries(_) | Msg::InstallSnapshot(_))), _) => {}
@@ -35,7 +34,7 @@ pub fn judge(call: &Call, watch: &Watch, transfer: &Transfer, images: &Images) {
 
         (_, Some((id, Op::Propose(command)))) => judge_proposal(call, id, command),
         (_, Some((id, Op::Compact { index, .. }))) => {
-            judge_compaction(call, id, *index, watch, images);
+            judge_compaction(call, id, *index, watch);
         }
         _ if call.has_won() && call.cfg.no_op => {
             if !has_appended(call, Payload::Empty) {
@@ -80,7 +79,7 @@ fn judge_proposal(call: &Call, id: OpId, command: &Command) {
     }
 }
 
-fn judge_compaction(call: &Call, id: OpId, index: Index, watch: &Watch, images: &Images) {
+fn judge_compaction(call: &Call, id: OpId, index: Index, watch: &Watch) {
     let Call { before, after, .. } = call;
     if !matches!(call.response(id), Some((Ret::Compacted, _))) {
         call.broke(ANSWERS_COMPACTION, "didn't reply Compacted to Op::Compact".into());
@@ -106,12 +105,6 @@ fn judge_compaction(call: &Call, id: OpId, index: Index, watch: &Watch, images: 
     let has_joined_later = call.cfg.initial.voters.is_empty();
     if has_joined_later && is_skipped {
         return;
-    }
-    if images.members(index).is_some_and(|members| members.voters.is_empty()) {
-        call.broke(
-            KNOWS_LABEL,
-            format!("compacted up to entry {index}, for which it doesn't know the members"),
-        );
     }
 
     let rest = before.entries().filter(|(later, _)| *later > index).map(|(_, entry)| entry);

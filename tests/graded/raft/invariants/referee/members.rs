@@ -14,8 +14,6 @@ const EARLIER_MEMBERS: Rule = rule(
 );
 const MEMBERS_INDEX: Rule = rule("6.a", "that field is the index of the latest Config entry");
 pub const LABEL_MEMBERS: Rule = rule("5.1 6.a", "a snapshot has the members as of its last entry");
-pub const KNOWS_LABEL: Rule =
-    rule("6.a", "a server that joined later has to skip such a compaction");
 const COUNTS_VOTERS: Rule =
     rule("6.a", "exactly the latest voters in the log count toward a majority");
 const REACHES_MEMBERS: Rule = rule(

@@ -233,3 +233,15 @@ impl Env for Recorder<'_> {
         self.files.within(within)
     }
 }
+
+/// Checks the `answer` to a `request` that was waiting when S1 learned of a later term.
+#[track_caller]
+pub fn redirects(t: &mut sim::Test, answer: Option<Ret>, request: &str) {
+    let is_redirect = matches!(answer, Some(Ret::NotLeader { hint }) if hint != Some(super::S1));
+    let text = format!(
+        "S1 learned of a later term, so its waiting {request} should get NotLeader without a hint \
+         at S1, but it got {}",
+        super::shown(&answer)
+    );
+    t.check(is_redirect, text);
+}

@@ -8,7 +8,6 @@ use crate::console;
 use crate::limits::Enforced;
 use crate::report::costs;
 use crate::report::readable::{is_code, without_codes, wrap_to_terminal};
-use crate::run::regressions;
 use crate::run::regressions::fault_count;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab_base::style::{self, Color, paint};
@@ -214,20 +213,10 @@ pub fn summary(result: &StageResult) -> String {
     let untried = result.tests.iter().filter(|test| test.untried).count();
     let failed = total - passed - todo - not_built - untried;
 
-    let open_task = regressions::open_task(result);
-    let is_for_later = |test: &&TestResult| {
-        test.may_be_unwritten && Some(test.task_index) > open_task && regressions::found_a_bug(test)
-    };
-    let failed_label = match result.tests.iter().filter(is_for_later).count() {
-        later if later == 0 || untried > 0 => "failed".to_string(),
-        1 => "failed (1 in a later task)".to_string(),
-        later => format!("failed ({later} in later tasks)"),
-    };
-
     let mut parts = Vec::new();
     for (count, label) in [
         (passed, "passed"),
-        (failed, &failed_label),
+        (failed, "failed"),
         (todo, "to do"),
         (not_built, "not built"),
         (untried, "not tried"),

@@ -116,25 +116,28 @@ pub const MAX_EVENTS: usize = 15_000;
 /// Returns the tests that ran and failed, including those for a star.
 ///
 /// On the whole route, only the first unfinished task counts, because the tests of later tasks are
-/// expected to fail. The exception is a task that's written, and whose test found a broken rule.
+/// expected to fail. If none of its tests found a broken rule, a later task that's written and did
+/// find one takes its place.
 pub fn failures(result: &StageResult) -> Vec<&TestResult> {
     let open_task = open_task(result);
-    let counts = |test: &&TestResult| {
-        Some(test.task_index) == open_task || (!test.may_be_unwritten && test.broken_rule.is_some())
-    };
-    let mut failures: Vec<&TestResult> = result
+    let explained_task = result
         .all()
-        .filter(counts)
-        .filter(|test| !test.did_not_run())
+        .filter(|test| test.broken_rule.is_some())
+        .filter(|test| Some(test.task_index) == open_task || !test.may_be_unwritten)
+        .map(|test| test.task_index)
+        .min();
+
+    let task = explained_task.or(open_task);
+    result
+        .all()
+        .filter(|test| Some(test.task_index) == task && !test.did_not_run())
         .filter(|test| !matches!(test.verdict, Verdict::Passed | Verdict::Todo))
-        .collect();
-    failures.sort_by_key(|test| test.task_index);
-    failures
+        .collect()
 }
 
 /// Picks the best of the [`failures`] to replay, and returns it with its stage. We prefer a failed
 /// check or a panic, then a test that has a trace, then an earlier stage, then a known broken rule,
-/// then an earlier task, and then a simpler run.
+/// and then a simpler run.
 pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
     results
         .iter()
@@ -145,7 +148,6 @@ pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
                 test.replay.is_none(),
                 *stage,
                 test.broken_rule.is_none(),
-                test.task_index,
                 complexity(test),
             )
         })
