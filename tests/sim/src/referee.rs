@@ -83,8 +83,11 @@ type NewWatch = fn() -> Box<dyn AnyWatch>;
 thread_local! {
     /// A function for each type of node that has rules, which starts to watch such a node.
     static APPOINTED: RefCell<BTreeMap<TypeId, NewWatch>> = const { RefCell::new(BTreeMap::new()) };
-    /// The first finding for each rule, in the order in which they happened.
+    /// The first finding for each rule since the last referee was appointed, in order.
     static FINDINGS: RefCell<Vec<Finding>> = const { RefCell::new(Vec::new()) };
+    /// The findings before those. A test often tries one case after another, and it's the last one
+    /// that failed.
+    static EARLIER_FINDINGS: RefCell<Vec<Finding>> = const { RefCell::new(Vec::new()) };
 }
 
 /// Makes `R` the rules for the nodes of type `N` in this thread's test.
@@ -104,19 +107,31 @@ pub(crate) fn is_appointed() -> bool {
 
 pub(crate) fn forget_findings() {
     FINDINGS.take();
+    EARLIER_FINDINGS.take();
 }
 
-/// Returns the findings so far, other than the first `count`.
+/// Returns one finding for each rule that was broken, starting with those of the latest case.
+pub(crate) fn findings() -> Vec<Finding> {
+    let mut findings = FINDINGS.with_borrow(Vec::clone);
+    for earlier in EARLIER_FINDINGS.with_borrow(Vec::clone) {
+        add_if_new(&mut findings, earlier);
+    }
+    findings
+}
+
+/// Returns the latest case's findings, other than the first `count`.
 pub(crate) fn findings_after(count: usize) -> Vec<Finding> {
     FINDINGS.with_borrow(|findings| findings.iter().skip(count).cloned().collect())
 }
 
 fn record(finding: Finding) {
-    FINDINGS.with_borrow_mut(|findings| {
-        if findings.iter().all(|earlier| earlier.rule != finding.rule) {
-            findings.push(finding);
-        }
-    });
+    FINDINGS.with_borrow_mut(|findings| add_if_new(findings, finding));
+}
+
+fn add_if_new(findings: &mut Vec<Finding>, finding: Finding) {
+    if findings.iter().all(|other| other.rule != finding.rule) {
+        findings.push(finding);
+    }
 }
 
 /// Runs one node's handlers, and watches them. The default only runs them.
@@ -135,6 +150,9 @@ impl Referee {
         if MODE.is_none() {
             return Referee::default();
         }
+
+        EARLIER_FINDINGS.set(findings());
+        FINDINGS.take();
         APPOINTED
             .with_borrow(|appointed| Referee(appointed.values().map(|create| create()).collect()))
     }

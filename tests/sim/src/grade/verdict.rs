@@ -30,7 +30,7 @@ impl Test {
             None => Failed::new(Verdict::Passed, self.invariant, ""),
         };
 
-        let mut findings = referee::findings_after(0);
+        let mut findings = referee::findings();
         for finding in &mut findings {
             finding.deed = name_remaining(&self.names, &finding.deed);
         }

@@ -20,7 +20,7 @@ const NO_TRANSFER: Rule =
     rule("1.3 1.b", "that flag is false unless a leader asked for the election");
 const NEEDS_MAJORITY: Rule = rule(
     "1.6 1.d",
-    "a candidate needs a majority in its current term, and each server counts once",
+    "a candidate needs a yes from a majority in its current term, and each server counts once",
 );
 const WINS: Rule = rule("1.6 1.d", "a candidate with a majority becomes the leader right away");
 const WINS_ONCE: Rule = rule("1.6 1.d", "a vote that arrives after the win changes nothing");

@@ -25,7 +25,7 @@ const BACKS_UP: Rule =
     rule("2.5 2.c", "after a Conflict, a leader tries again right away from an earlier index");
 const RECOVERS: Rule = rule(
     "2.6 2.c",
-    "heartbeats and their replies have to be enough to recover from a lost message",
+    "heartbeats and their replies have to be enough to bring a follower up to date",
 );
 
 /// `earlier` is from before the call, and `followers` from after it.

@@ -121,8 +121,8 @@ impl BankLog {
                 );
             }
             Flaw::Extra(gid) if bank.ends.get(&gid) == Some(&End::Aborted) => {
-                let deed = format!("aborted {}, and after {} a boot would", id(gid), call.cause());
-                return broke(ABORT_STAYS, format!("{deed} still find it prepared"));
+                let deed = format!("has aborted {}, which a boot would still find prepared", id(gid));
+                return broke(ABORT_STAYS, deed);
             }
             _ if call.has_written() => RESTORES,
             _ if call.committed().is_some() => SAVES_COMMIT,
