@@ -27,7 +27,7 @@ const CHECKPOINTS_SAFELY: Rule =
     rule("1.5 1.d", "a crash at any point of a checkpoint mustn't lose or repeat anything");
 const SHORTENS: Rule = rule("1.5 1.d", "a log that grows beyond `log_limit` is shortened");
 const SYNCS_SHORT_LOG: Rule = rule("1.5 1.d", "the shortened log has to be synced too");
-const KEEPS_SHARED_LOCKS: Rule =
+pub const KEEPS_SHARED_LOCKS: Rule =
     rule("4.a", "a prepared transaction keeps its shared locks through a crash");
 
 #[derive(Clone, Default)]
@@ -121,7 +121,8 @@ impl BankLog {
                 );
             }
             Flaw::Extra(gid) if bank.ends.get(&gid) == Some(&End::Aborted) => {
-                let deed = format!("has aborted {}, which a boot would still find prepared", id(gid));
+                let deed =
+                    format!("has aborted {}, which a boot would still find prepared", id(gid));
                 return broke(ABORT_STAYS, deed);
             }
             _ if call.has_written() => RESTORES,

@@ -1,6 +1,7 @@
 //! Doing a transaction's work: which steps run, and what their statements return.
 
 use super::bank::{Bank, BankCall, Call, Caller, End, branch, is_prepared};
+use super::bank_log::KEEPS_SHARED_LOCKS;
 use super::call::Timers;
 use super::text::{self, id};
 use super::{Judgment, Line, Rule, broke, broke_at, deadlocks, locks, rule};
@@ -188,8 +189,19 @@ fn judge_rows(
     for (statement, row) in work.statements.iter().zip(rows) {
         let deed = || format!("ran {} for {}", text::statement(statement), id(gid));
         if let Some(holder) = locks::holders(call, &call.after, gid, statement).next() {
-            let rule = if call.cfg.serializable { locks::CONFLICT } else { ONE_WRITER };
-            return broke_at(rule, line, format!("{} while {} held the lock", deed(), id(holder)));
+            let is_recovered = bank.recovered.contains(&holder);
+            let is_shared = branch(&call.after, holder)
+                .is_some_and(|branch| !branch.writes.contains(&statement.account));
+            let rule = if is_recovered && is_shared {
+                KEEPS_SHARED_LOCKS
+            } else if call.cfg.serializable {
+                locks::CONFLICT
+            } else {
+                ONE_WRITER
+            };
+            let since = if is_recovered { " from before a restart" } else { "" };
+            let deed = format!("{} while {} held the lock{since}", deed(), id(holder));
+            return broke_at(rule, line, deed);
         }
         match evaluate(call, bank, gid, &written, statement) {
             _ if may_be_outdated(work, statement) => {}
