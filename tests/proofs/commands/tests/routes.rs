@@ -257,7 +257,7 @@ fn the_window_follows_a_switch_and_shows_the_open_tasks_failure() {
     assert!(screen.contains("1 passed, 3 failed"), "{screen}");
 
     copy.edit(WHOLE, " + 7", "");
-    seat.wait_for("The tests up to task 1.a pass. This one also needs task 1.b");
+    seat.wait_for("The tests up to task 1.a pass, but not those of task 1.b");
 }
 
 #[cfg(unix)]
@@ -274,7 +274,7 @@ fn a_bug_in_finished_code_is_neither_a_to_do_nor_the_next_task() {
         copy.write(WHOLE, &MINE.replace("mine.iter().sum()", mistake));
         let screen = Seat::of(copy.command("watch")).wait_for(KEYS);
         assert!(screen.contains("FAILED"), "{screen}");
-        for misleading in ["to do", "also needs"] {
+        for misleading in ["to do", "but not those", "press i to read"] {
             assert!(!screen.contains(misleading), "{screen}");
         }
     }
@@ -286,7 +286,7 @@ fn a_bug_in_finished_code_is_neither_a_to_do_nor_the_next_task() {
         &MINE.replace("mine.iter().sum()", "mine.len() as u64"),
     );
     let screen = Seat::of(copy.command("watch")).wait_for(KEYS);
-    assert!(screen.contains("also needs task 1.b"), "{screen}");
+    assert!(screen.contains("but not those of task 1.b"), "{screen}");
 }
 
 #[test]

@@ -97,7 +97,7 @@ struct Window<'w> {
     /// The failure to fix in the last run, which `r` and `p` replay. The one on disk can be from
     /// another command, such as the replay page's test of another stage.
     failure: Option<Failure>,
-    /// The task that states the rule that the last run's failure broke.
+    /// [`Window::task_to_revisit`] for the last run's failure.
     rule_task: Option<String>,
     /// [`Outcome::are_tasks_written`] for the last run.
     are_tasks_written: bool,
@@ -336,7 +336,7 @@ impl<'w> Window<'w> {
             Failure::new(&self.lab.name, outcome.result.stage, test, code)
         });
         let shown = self.failure_to_show(&outcome).or(outcome.failure());
-        self.rule_task = shown.and_then(|test| Some(test.broken_rule.as_ref()?.task.clone()));
+        self.rule_task = shown.and_then(|test| self.task_to_revisit(test));
         self.are_tasks_written = outcome.are_tasks_written();
         let has_failed_run = outcome.failure().is_some_and(|test| test.replay.is_some());
         let catch = self.catches.newest(&self.lab.name, &outcome.result);

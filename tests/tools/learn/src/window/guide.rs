@@ -46,8 +46,15 @@ impl Window<'_> {
         Some(task)
     }
 
-    /// Returns the task that states the rule that the failure on the screen broke. It may be from an
-    /// earlier stage.
+    /// Returns the task that states the rule that `failure` broke. If that's the test's own task and
+    /// may not be written yet, a task without tests can still come before it, so this returns `None`.
+    pub(super) fn task_to_revisit(&self, failure: &TestResult) -> Option<String> {
+        let task = &failure.broken_rule.as_ref()?.task;
+        let is_ahead = failure.may_be_unwritten && self.stage.tasks[failure.task_index] == *task;
+        (!is_ahead).then(|| task.clone())
+    }
+
+    /// Returns the text of the task to revisit, which may be from an earlier stage.
     fn task_of_rule(&self) -> Option<Task> {
         let number = self.rule_task.as_ref()?;
         let mut stages = self.lab.stages.iter();
@@ -99,17 +106,16 @@ impl Window<'_> {
     pub(super) fn task_of_failure(&self, result: &StageResult, failure: &TestResult) -> String {
         let index = failure.task_index;
         let mut earlier = result.tests.iter().filter(|test| test.task_index < index);
-        let follows_passes = index > 0 && earlier.all(|test| test.verdict == Verdict::Passed);
-        if !failure.may_be_unwritten || !follows_passes {
+        let Some(previous) = earlier.clone().map(|test| test.task_index).max() else {
+            return String::new();
+        };
+        let follows_passes = earlier.all(|test| test.verdict == Verdict::Passed);
+        if !failure.may_be_unwritten || !follows_passes || self.task_to_revisit(failure).is_some() {
             return String::new();
         }
 
-        let [previous, task] = [index - 1, index].map(|index| &self.stage.tasks[index]);
-        let rule = failure.broken_rule.as_ref();
-        if rule.is_some_and(|rule| rule.task != *task) {
-            return String::new();
-        }
-        format!("  The tests up to task {previous} pass. This one also needs task {task}:\n")
+        let [previous, task] = [previous, index].map(|index| &self.stage.tasks[index]);
+        format!("  The tests up to task {previous} pass, but not those of task {task}:\n")
     }
 
     /// Returns true at the first stage of the first lab.

@@ -19,6 +19,7 @@ use lab_core::run::regressions;
 use lab_core::workbook::manifest::Stage;
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
+use lab_source::route::Route;
 use std::slice;
 
 /// How many passing tests go above the to-dos, so that a long list can't hide the first success.
@@ -156,7 +157,8 @@ impl Window<'_> {
                 None => add_tests(layout, &outcome.result),
             }
             // On the short course, the learner has to fix a failure before they get the next task.
-            if outcome.failure().is_none() || !self.stage.has_lent_tasks {
+            let has_next_task = outcome.failure().is_none() || !self.stage.has_lent_tasks;
+            if has_next_task && !self.is_task_a_guess(outcome) {
                 self.add_task(layout, outcome, room)?;
             }
         }
@@ -173,6 +175,13 @@ impl Window<'_> {
             layout.add_prose(Part::Next, &command_for_all_tests(self.lab, self.stage));
         }
         Ok(())
+    }
+
+    /// Returns true if finished code on the whole route fails without a known rule. All we know then
+    /// is the last task that the test needs, and the mistake may be in any other.
+    fn is_task_a_guess(&self, outcome: &Outcome) -> bool {
+        let is_finished = outcome.failure().is_some_and(|test| !test.may_be_unwritten);
+        self.stage.route == Route::Whole && is_finished && self.rule_task.is_none()
     }
 
     /// Returns a failure that says more than the simulated run does, unless watching that run is
