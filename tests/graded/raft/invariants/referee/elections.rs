@@ -30,6 +30,8 @@ const HEARTBEATS: Rule =
 const ONLY_LEADER_SENDS: Rule = rule("1.e", "only a leader may send that");
 const FOLLOWS: Rule =
     rule("2.4 1.e", "a request from the current leader makes a server that leader's follower");
+const FOLLOWS_ON_CONFLICT: Rule =
+    rule("2.4 2.a", "a server follows the current leader even if its reply is Conflict");
 const LEADER_STAYS: Rule = rule("1.3 1.e", "a leader doesn't start elections");
 const ROLE_STAYS: Rule = rule(
     "1.1 1.e",
@@ -153,7 +155,9 @@ fn judge_role(call: &Call) {
     }
     if let Some(sender) = call.leader_heard() {
         if after.role != Role::Follower || after.leader_id != Some(sender) {
-            call.broke(FOLLOWS, state());
+            let rule =
+                if super::replies::is_conflict(call) { FOLLOWS_ON_CONFLICT } else { FOLLOWS };
+            call.broke(rule, state());
         }
         return;
     }

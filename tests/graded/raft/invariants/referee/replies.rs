@@ -36,6 +36,12 @@ pub fn fits(request: &AppendEntries, view: &View) -> bool {
     prev < view.snapshot_index || view.term_at(prev) == Some(request.prev_log_term)
 }
 
+/// Returns true if the input is an `AppendEntries` that fails the consistency check.
+pub fn is_conflict(call: &Call) -> bool {
+    let Some((_, Msg::AppendEntries(request))) = call.received() else { return false };
+    call.cfg.replication && !fits(request, &call.before)
+}
+
 pub fn judge(call: &Call) {
     let Some((_, Msg::AppendEntries(request))) = call.received() else { return };
     let reply = call.only_reply(ONE_REPLY, |msg| match msg {

@@ -113,11 +113,7 @@ fn required_restart(call: &Call) -> Option<Rule> {
     call.leader_heard()?;
     Some(match call.received()? {
         (_, Msg::InstallSnapshot(_)) => RESTARTS_ON_CHUNK,
-        (_, Msg::AppendEntries(request))
-            if call.cfg.replication && !replies::fits(request, &call.before) =>
-        {
-            RESTARTS_ON_CONFLICT
-        }
+        _ if replies::is_conflict(call) => RESTARTS_ON_CONFLICT,
         _ => RESTARTS_ON_HEARTBEAT,
     })
 }
