@@ -9,6 +9,7 @@ pub(crate) mod observer;
 mod origin;
 mod probe;
 
+pub use crate::save::{Frame, split_frame};
 pub use files::Files;
 pub use observer::{Observation, Observer, Start};
 pub(crate) use origin::record_origin;

@@ -2,11 +2,7 @@
 //! record, and don't look inside.
 
 use super::{Call, Rule, rule};
-use node::driver::{DiskOp, Effect, Files};
-use serde::ser::{Serialize, SerializeTuple, Serializer};
-
-/// A record starts with its length and its checksum, in four bytes each.
-const HEADER_BYTES: usize = 8;
+use node::driver::{DiskOp, Effect, Files, Frame, split_frame};
 
 const STOPS_IF_DAMAGED: Rule =
     rule("3.6 3.c", "a damaged record may have been acknowledged, so the server has to panic");
@@ -21,7 +17,7 @@ pub fn judge(call: &Call, files: &Files) {
     if call.input().is_none() {
         for (name, bytes) in &files.0 {
             let (records, _) = split(bytes);
-            if records.windows(2).any(|pair| !is_intact(pair[0]) && is_intact(pair[1])) {
+            if records.windows(2).any(|pair| !pair[0].is_intact() && pair[1].is_intact()) {
                 call.broke(
                     STOPS_IF_DAMAGED,
                     format!("booted although {name:?} has a damaged record"),
@@ -40,7 +36,9 @@ pub fn judge(call: &Call, files: &Files) {
         let (_, torn) = split(bytes);
         match op {
             _ if torn == 0 => {}
-            DiskOp::Append(new) if split(new).0.first().is_some_and(|record| is_intact(record)) => {
+            DiskOp::Append(new)
+                if split(new).0.first().is_some_and(|record| record.is_intact()) =>
+            {
                 let deed = format!("appended to {file:?}, which still ends in a torn record");
                 call.broke_at(CUTS_TORN, *line, deed);
             }
@@ -62,32 +60,11 @@ pub fn judge(call: &Call, files: &Files) {
 }
 
 /// Returns the complete records, and the number of bytes that follow them.
-fn split(mut bytes: &[u8]) -> (Vec<&[u8]>, usize) {
+fn split(mut bytes: &[u8]) -> (Vec<Frame<'_>>, usize) {
     let mut records = Vec::new();
-    while let Some(len) = bytes.first_chunk().map(|len| u32::from_le_bytes(*len) as usize)
-        && let Some((record, rest)) = bytes.split_at_checked(HEADER_BYTES.saturating_add(len))
-    {
+    while let Some((record, rest)) = split_frame(bytes) {
         records.push(record);
         bytes = rest;
     }
     (records, bytes.len())
-}
-
-/// An unwritten sector looks like a series of empty records, so those don't count.
-fn is_intact(record: &[u8]) -> bool {
-    let body = &record[HEADER_BYTES..];
-    !body.is_empty() && node::record(&Verbatim(body)) == record
-}
-
-/// Bytes that encode as themselves.
-struct Verbatim<'a>(&'a [u8]);
-
-impl Serialize for Verbatim<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut tuple = serializer.serialize_tuple(self.0.len())?;
-        for byte in self.0 {
-            tuple.serialize_element(byte)?;
-        }
-        tuple.end()
-    }
 }

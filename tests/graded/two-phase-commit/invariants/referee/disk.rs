@@ -4,13 +4,10 @@
 //! look at that copy. They can't tell whether the writing or the reading is at fault.
 
 use dist_commit::Msg;
-use node::driver::{Effect, Env, Files};
+use node::driver::{Effect, Env, Files, split_frame};
 
 /// Each check boots from all of the files, so larger ones would take too long.
 const MAX_CHECKED_BYTES: usize = 4 << 10;
-
-/// A record starts with its length and its checksum, 4 bytes each.
-const HEADER_LEN: usize = 8;
 
 #[derive(Clone, Default)]
 pub struct Disk {
@@ -63,23 +60,11 @@ impl Disk {
     }
 }
 
-/// Splits off the first record, if it's complete. Returns whether its checksum is right, and the rest.
-fn split_record(log: &[u8]) -> Option<(bool, &[u8])> {
-    let (header, rest) = log.split_first_chunk::<HEADER_LEN>()?;
-    let [len, checksum] = [0, 1].map(|field| u32::from_le_bytes(header.as_chunks().0[field]));
-    let (body, rest) = rest.split_at_checked(len as usize)?;
-    Some((len > 0 && crc32(body) == checksum, rest))
-}
-
-/// The tests can only use a lab's own dependencies, which don't include a crate for this.
-fn crc32(bytes: &[u8]) -> u32 {
-    let shift = |crc: u32, _| (crc >> 1) ^ (0xEDB8_8320 * (crc & 1));
-    !bytes.iter().fold(!0, |crc, byte| (0..8).fold(crc ^ u32::from(*byte), shift))
-}
-
 /// Returns the part of `log` that follows its valid records.
 pub fn bad_tail(mut log: &[u8]) -> &[u8] {
-    while let Some((true, rest)) = split_record(log) {
+    while let Some((record, rest)) = split_frame(log)
+        && record.is_intact()
+    {
         log = rest;
     }
     log
@@ -87,6 +72,7 @@ pub fn bad_tail(mut log: &[u8]) -> &[u8] {
 
 /// Returns true if a valid record follows an invalid one, which a torn write can't explain.
 pub fn is_damaged(log: &[u8]) -> bool {
-    split_record(bad_tail(log))
-        .is_some_and(|(_, rest)| matches!(split_record(rest), Some((true, _))))
+    split_frame(bad_tail(log))
+        .and_then(|(_, rest)| split_frame(rest))
+        .is_some_and(|(next, _)| next.is_intact())
 }
