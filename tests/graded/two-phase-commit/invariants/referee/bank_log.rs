@@ -197,7 +197,7 @@ impl BankLog {
 
         let committed = call.committed().map(|branch| branch.gid);
         self.first_commit =
-            self.first_commit.or(committed.filter(|it| has_writer(&call.after, *it)));
+            self.first_commit.or(committed.filter(|gid| has_writer(&call.after, *gid)));
         if let Some(gid) = self.first_commit.filter(|_| call.cfg.recovers)
             && let Some((_, effects)) = commit(gid)
             && let denial = Msg::Reply(gid, Reply::Finished(Decision::Abort))
@@ -261,7 +261,7 @@ fn find_flaw(
         let gid = promise.gid;
         match branch(found, gid).filter(|branch| branch.prepared) {
             None => return Some(Flaw::Missing(gid)),
-            Some(saved) if !promise.writes.iter().all(|it| saved.writes.contains(it)) => {
+            Some(saved) if !promise.writes.iter().all(|account| saved.writes.contains(account)) => {
                 return Some(Flaw::Locks(gid));
             }
             Some(saved) if !locks::keeps_all(promise, saved) => {
@@ -271,7 +271,8 @@ fn find_flaw(
         }
     }
 
-    let is_expected = |gid| is_prepared(state, gid) || may_return.iter().any(|it| it.gid == gid);
+    let is_expected =
+        |gid| is_prepared(state, gid) || may_return.iter().any(|branch| branch.gid == gid);
     match found.branches.iter().find(|branch| !branch.prepared || !is_expected(branch.gid)) {
         Some(extra) if extra.prepared => Some(Flaw::Extra(extra.gid)),
         Some(extra) => Some(Flaw::Unprepared(extra.gid)),

@@ -96,7 +96,8 @@ impl Ledger {
                 return Ok(Some(gid));
             }
             Input::Op(op, Op::Commit(gid, participants)) => {
-                if let Some(open) = self.undecided.get_mut(gid).filter(|it| it.phase == Phase::Open)
+                if let Some(open) =
+                    self.undecided.get_mut(gid).filter(|entry| entry.phase == Phase::Open)
                 {
                     (open.phase, open.client) = (Phase::Voting, Some(*op));
                     open.participants.clone_from(participants);
@@ -156,7 +157,7 @@ impl Transaction {
     pub fn current_job(&self) -> Option<(&Job, u32)> {
         let Phase::Working(index) = self.phase else { return None };
         let job = &self.jobs[index];
-        let steps = self.jobs[..=index].iter().filter(|it| it.participant == job.participant);
+        let steps = self.jobs[..=index].iter().filter(|other| other.participant == job.participant);
         Some((job, steps.count() as u32))
     }
 

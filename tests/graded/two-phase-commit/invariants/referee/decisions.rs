@@ -128,7 +128,7 @@ pub fn judge(
         (Verdict::Wait | Verdict::May(_), None) if is_open => return Ok(None),
         (Verdict::Must(_, rule), None) if is_open => return broke(rule, deed("didn't decide")),
         (Verdict::Must(wanted, _) | Verdict::May(wanted), seen)
-            if seen.is_none_or(|it| it == wanted) =>
+            if seen.is_none_or(|seen| seen == wanted) =>
         {
             wanted
         }
@@ -192,8 +192,8 @@ fn judge_recipients(
     let wanted = (decision == Decision::Commit && !waiting.is_empty()).then_some(waiting);
     let listed = unacknowledged(&call.after, gid);
     if listed != wanted {
-        let [listed, wanted] = [listed, wanted].map(|it| {
-            it.map_or("no entry".into(), |banks| format!("an entry with {}", text::list(banks)))
+        let [listed, wanted] = [listed, wanted].map(|entry| {
+            entry.map_or("no entry".into(), |banks| format!("an entry with {}", text::list(banks)))
         });
         let deed = format!("decided {decision:?} on {}, and `committed` has {listed}", id(gid));
         return broke(LISTS_COMMIT, format!("{deed} instead of {wanted}"));

@@ -71,10 +71,12 @@ pub fn judge(call: &Call, gid: Gid, transaction: &Transaction, has_advanced: boo
     }
 
     let Some((bank, request)) = missing.first() else { return Ok(()) };
-    let rule = match is_voting {
-        true if missing.len() == due.len() && call.received().is_some() => VOTES_NEXT,
-        true => ASKS_ALL,
-        false => NEXT_JOB,
+    let rule = if !is_voting {
+        NEXT_JOB
+    } else if missing.len() == due.len() && call.received().is_some() {
+        VOTES_NEXT
+    } else {
+        ASKS_ALL
     };
     let request = format!("{} for {}", text::request(request), id(gid));
     broke(rule, format!("didn't send {bank} {request} on {}", call.cause()))

@@ -164,7 +164,7 @@ fn judge_unblocked(call: &Call, work: &Work, earlier: &[Work]) -> Judgment {
     });
     for statement in held.filter(|statement| wanted.is_none_or(|wanted| wanted == *statement)) {
         let is_rival =
-            |other: &&Work| stuck_at(after, other).is_some_and(|it| compete(it, statement));
+            |other: &&Work| stuck_at(after, other).is_some_and(|theirs| compete(theirs, statement));
         if let Some(rival) = earlier.iter().find(is_rival) {
             let deed = format!("{waits}, when only {} is ahead of it", id(rival.gid));
             return broke(HOLDER_SKIPS, format!("{deed} for {}", statement.account));
